@@ -1,4 +1,4 @@
-/** Reads the names that the bundled libraries give certificate files, in ssl/certificates.yaml and ssl/frontend.yaml. */
+/** Reads the names that the bundled libraries give certificate files, in ssl/crt-list.yaml and ssl/frontend.yaml. */
 import { baseName } from "../../engine/plan/index.ts";
 
 /** The part of `extraContext` that names the default certificate. */

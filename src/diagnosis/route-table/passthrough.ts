@@ -1,4 +1,4 @@
-/** Finds the TLS connections that the shared HTTPS port does not decrypt, as the frontend ssl-tcp of ssl/frontend.yaml does. */
+/** Finds the TLS connections that the shared HTTPS port does not decrypt, as the frontend of ssl/passthrough.yaml does. */
 import { decodeRoute, parseRouteId } from "../../common/route-format.ts";
 import { scopeOfHost, wildcardOf } from "./hosts.ts";
 import { findTlsDecision } from "./maps/host-tls.ts";

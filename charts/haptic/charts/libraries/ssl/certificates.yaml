@@ -1,4 +1,23 @@
+# Reads certificates and their keys from Secrets, and tells which hosts they are valid for.
 templateSnippets:
+  # docs/reference/functions.md explains the fields of the last two.
+  util-certificate-records:
+    template: |
+      {%- import "util-object-records" for ObjectMeta -%}
+      {%%
+        type CertificateSecret record { metadata ObjectMeta; data map[string]any }
+
+        // The result of certificate_info.
+        type CertificateInfo record {
+          reason, notAfter, subject, keyAlgorithm, ocspURL string
+          dnsNames []string
+          valid, matches, selfSigned, mustStaple, hasIssuer bool
+        }
+
+        // An entry of ca_expiries or chain_expiries.
+        type Expiry record { part, name, issuer, keyId, notBefore, notAfter, warnAt, warnUntil string }
+      %%}
+
   util-pem:
     template: |
       {%%
@@ -7,7 +26,7 @@ templateSnippets:
           blocks := []string{}
           text = text | replace(`\r`, "") | replace(`\n`, "\n")
           pattern := `-----BEGIN (` + label + `)-----([A-Za-z0-9+/=\s]+)-----END`
-          for _, match := range regexp(pattern).FindAllSubmatch(text, 16) {
+          for match in regexp(pattern).FindAllSubmatch(text, 16) {
             lines := regexp(`.{1,64}`).FindAll(regexp(`\s+`).ReplaceAll(match[2], ""), -1)
             block := sprintf("-----BEGIN %s-----\n%s\n-----END %s-----\n", match[1], join(lines, "\n"), match[1])
             if blocks not contains block {
@@ -20,13 +39,14 @@ templateSnippets:
 
   util-certificates:
     template: |
+      {%- import "util-certificate-records" -%}
       {%- import "util-pem" for PemBlocks -%}
       {%- import "util-readable" for LastKnownObject, ReadProblem -%}
       {%%
-        // Reason is empty if HAProxy can load PEM. Info is the result of certificate_info.
+        // Reason and Message are empty if HAProxy can load PEM, which has the chain and the key.
         type Certificate struct {
-          Secret any
-          Info map[string]any
+          Secret CertificateSecret
+          Info CertificateInfo
           PEM, Reason, Message string
         }
 
@@ -35,9 +55,9 @@ templateSnippets:
         var repair = func(chain string, key string) (string, string) {
           certificates := PemBlocks(chain + key, "CERTIFICATE")
           privateKeys := PemBlocks(key + chain, "[A-Z ]*PRIVATE KEY")
-          truncated := len(split(chain, "-----BEGIN")) != len(split(chain, "-----END"))
-          for _, leaf := range certificates {
-            if privateKeys and not truncated and certificate_info(leaf, privateKeys[0]).matches {
+          isTruncated := len(split(chain, "-----BEGIN")) != len(split(chain, "-----END"))
+          for leaf in certificates {
+            if privateKeys and not isTruncated and certificate_info(leaf, privateKeys[0]).matches {
               return leaf + join(certificates | reject(each => each == leaf), ""), privateKeys[0]
             }
           }
@@ -45,7 +65,7 @@ templateSnippets:
         }
 
         var load = func(namespace string, name string) Certificate {
-          var secret any = resources.tlsSecrets.GetSingle(namespace, name)
+          var secret CertificateSecret = resources.tlsSecrets.GetSingle(namespace, name)
           if isNil(secret) {
             secret = LastKnownObject("secrets", namespace, name)
           }
@@ -56,13 +76,13 @@ templateSnippets:
           }
           chain, _ := b64decode(secret | dig_string("", "data", "tls.crt"))
           key, _ := b64decode(secret | dig_string("", "data", "tls.key"))
-          info := certificate_info(chain, key)
+          var info CertificateInfo = certificate_info(chain, key)
           if not info.valid {
             chain, key = repair(chain, key)
             info = certificate_info(chain, key)
           }
           if not info.valid {
-            message := "Secret " + toJSON(name) + " has no usable tls.crt and tls.key: " + tostring(info.reason)
+            message := "Secret " + toJSON(name) + " has no usable tls.crt and tls.key: " + info.reason
             return Certificate{Secret: secret, Reason: "InvalidCertificate", Message: message}
           }
           pem := replace(strip(chain) + "\n" + strip(key) + "\n", "\r\n", "\n")
@@ -81,6 +101,7 @@ templateSnippets:
           return loaded[key]
         }
 
+        // The certificate's DNS names, in lower case.
         var CertificateNames = func(certificate Certificate) []string {
           return toStringSlice(certificate.Info.dnsNames) | map(name => toLower(name))
         }
@@ -88,9 +109,10 @@ templateSnippets:
         // Whether clients accept a certificate with these names for a host, or for all hosts of a wildcard. The names
         // are a list, or the keys of a map.
         var NamesCover = func(names any, host string) bool {
-          return names contains host or host != "" and names contains ("*" + host[index(host + ".", "."):])
+          return names contains host or (host != "" and names contains ("*" + host[index(host + ".", "."):]))
         }
 
+        // NamesCover for the names of a certificate.
         var Covers = func(certificate Certificate, host string) bool {
           if namesByPEM not contains certificate.PEM {
             names := map[string]bool{}
@@ -107,91 +129,17 @@ templateSnippets:
         var SelectCertificates = func(certificates []Certificate, host string) []Certificate {
           if len(certificates) == 1 {
             return []Certificate{certificates[0]}
-          } else if covering := certificates | filter(each => Covers(each, host)); covering {
+          }
+          if covering := certificates | filter(each => Covers(each, host)); covering {
             certificates = covering
           }
           selected, algorithms := []Certificate{}, map[string]bool{}
-          for _, certificate := range certificates {
-            if algorithm := tostring(certificate.Info.keyAlgorithm); not algorithms[algorithm] {
+          for certificate in certificates {
+            if algorithm := certificate.Info.keyAlgorithm; not algorithms[algorithm] {
               algorithms[algorithm] = true
               selected = append(selected, certificate)
             }
           }
           return selected
-        }
-      %%}
-
-  # HAProxy prefers a wildcard's ECDSA certificate to a host's RSA certificate, unless the wildcard's line excludes it.
-  util-tls-exclusions:
-    template: |
-      {%- import "util-certificates" for Certificate, Covers, LoadCertificate -%}
-      {%%
-        // HAProxy reads at most 2,048 words and 64 KiB of a crt-list line.
-        const MaxExclusions, MaxExclusionBytes = 2000, 60000
-
-        // Whether clients accept one of these Secrets for the host, and none of them has an ECDSA certificate for it.
-        var HasOnlyRSA = func(secrets any, host string) bool {
-          all := toSlice(secrets) | map(ref => LoadCertificate(ref.namespace, ref.name)) | filter(c => Covers(c, host))
-          valid := all | reject(each => timeHasPassed(each.Info.notAfter))
-          return valid and not (all | filter(each => each.Info.keyAlgorithm == "ECDSA"))
-        }
-
-        // Adds as many negative filters as fit the crt-list line.
-        var WithExclusions = func(line string, hosts []string) string {
-          count := max(0, min(len(hosts), MaxExclusions + 2 - len(split(line, " "))))
-          filters := join(hosts[:count] | map(host => "!" + host + " "), "")
-          size, at := max(0, min(len(filters), MaxExclusionBytes - len(line))), lastIndex(line, " ") + 1
-          return line[:at] + filters[:lastIndex(filters[:size], " ") + 1] + line[at:]
-        }
-      %%}
-
-  util-serve-certificate:
-    template: |
-      {%- import "util-certificates" for Certificate -%}
-      {%- import "util-certificate-expiry" for WarnOfExpiry -%}
-      {%- import "util-names" for BoundedName -%}
-      {%- import "util-stapling" for StaplingOption -%}
-      {%%
-        // Registers the certificate's file from a routes-* snippet, and returns its path. Each variant has a file.
-        var RegisterCertificate = func(certificate Certificate, variant string) string {
-          if certificate.Reason != "" {
-            fail(certificate.Message + ". Serve a certificate only if its Reason is empty.")
-          }
-          meta := certificate.Secret.metadata
-          // Kubernetes names contain neither "_" nor "..", so these names cannot collide.
-          // src/diagnosis/certificates/secrets.ts reads them.
-          name := tostring(meta.namespace) + "_" + replace(meta.name, ".", "_")
-          WarnOfExpiry(certificate)
-          if variant != "" {
-            name += "__" + sha256(variant)[:16]
-          }
-          path := fileRegistry.Register("cert", BoundedName(name, 160) + ".pem", certificate.PEM)
-          return path
-        }
-
-        // Registers the certificate and returns its crt-list line for one SNI name.
-        var CertificateLine = func(certificate Certificate, host string, options string, variant string) string {
-          // A line's ALPN list also replaces that of the QUIC bind.
-          if extraContext.http3.enabled and not regex_search(options, `\balpn (\S+,)?h3(,| |$)`) {
-            options = regexp(`\balpn \S+`).ReplaceAll(options, "${0},h3")
-          }
-          if certificate.Info.ocspURL or certificate.Info.mustStaple {
-            options = strip(options + " " + StaplingOption(certificate))
-          }
-          // Lines change without a reload only if all lines of a file have the same options.
-          path := RegisterCertificate(certificate, options + variant)
-          if options == "" {
-            return sprintf("%s %s\n", path, host)
-          }
-          return sprintf("%s [%s] %s\n", path, options, host)
-        }
-
-        // Offers the certificate for one SNI name, and returns the crt-list line. The smallest rank wins the name.
-        var ServeCertificate = func(
-          list string, certificate Certificate, host string, options string, rank string,
-        ) string {
-          line := CertificateLine(certificate, host, options, "")
-          shared.PublishRanked(list, host, rank, line)
-          return line
         }
       %%}

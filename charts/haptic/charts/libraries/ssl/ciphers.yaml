@@ -1,3 +1,4 @@
+# The ciphers and key exchange groups that HAProxy offers to clients.
 templatingSettings:
   extraContext:
     # The ciphers that clients may use up to TLS 1.2, in OpenSSL's format. "" keeps the TLS library's defaults.
@@ -16,6 +17,7 @@ templateSnippets:
         var OnlyTLS13Suites = func(list string) string {
           const suite = `^TLS_(AES_128_(GCM|CCM|CCM_8)_SHA256|AES_256_GCM_SHA384|CHACHA20_POLY1305_SHA256)$`
           rules := regexp(`[^:, ]+`).FindAll(list, -1)
+          // A rule that starts with one of these characters removes or reorders ciphers.
           added := rules | reject(rule => regex_search(rule, `^[-!+@]`))
           if added | reject(rule => regex_search(rule, suite)) {
             return ""
@@ -42,6 +44,7 @@ templateSnippets:
         }
       %%}
 
+  # Applies the three settings to every TLS bind.
   global-settings-310-ciphers:
     template: |
       {% import "util-escape" for Quote %}

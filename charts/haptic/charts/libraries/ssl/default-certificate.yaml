@@ -1,9 +1,10 @@
+# The certificate for hosts that have none of their own.
 templateSnippets:
   util-default-certificate:
     template: |
       {%- import "util-certificates" for Certificate, LoadCertificate -%}
       {%%
-        // The certificate for hosts without their own. The traefik library may name another `secret`.
+        // A hook may change the namespace and name in `secret`, as the traefik library does.
         var LoadDefaultCertificate = func() Certificate {
           secret := merge(extraContext.defaultCertificate, nil)
           _ = render_glob "default-certificate-secret-*" inherit_context

@@ -2,23 +2,26 @@
 templateSnippets:
   util-expiry-events:
     template: |
+      {%- import "util-certificate-records" -%}
+      {%- import "util-object-records" for KubeObject -%}
       {%%
         var WarningDays = func() int {
           return toint(extraContext.certificateWarningDays)
         }
 
-        // Both take an entry of ca_expiries or chain_expiries.
-        var IsDue = func(expiry any) bool {
+        // Whether it is time to warn.
+        var IsDue = func(expiry Expiry) bool {
           if expiry.warnUntil and timeHasPassed(expiry.warnUntil) {
             return false
           }
           return expiry.part == "missing list" or timeHasPassed(expiry.warnAt)
         }
 
-        var RecordExpiry = func(object any, location string, expiry any) {
+        // `location` names the part of the object that has the entry, such as "tls.crt".
+        var RecordExpiry = func(object KubeObject, location string, expiry Expiry) {
           name := toJSON(expiry.name)
           if expiry.keyId {
-            name += " with the key identifier " + tostring(expiry.keyId)
+            name += " with the key identifier " + expiry.keyId
           }
           reason, subject, effect := "CA", "The CA " + name, "No certificate below it passes"
           switch expiry.part {
@@ -41,93 +44,14 @@ templateSnippets:
         }
       %%}
 
-  util-superseded-cas:
-    template: |
-      {%- import "util-expiry-events" for RecordExpiry -%}
-      {%%
-        // A newer, valid CA can stand in for the old one if it is another root, or has the same issuer.
-        var canReplace = func(old any, other any) bool {
-          if other.part != "CA" or tostring(other.notBefore) <= tostring(old.notBefore) {
-            return false
-          }
-          isOtherRoot := other.issuer == "" and other.name != old.issuer
-          isPeer := isOtherRoot or other.issuer == old.issuer
-          return isPeer and timeHasPassed(other.notBefore) and not timeHasPassed(other.notAfter)
-        }
-
-        // Like RecordExpiry, but an expired CA that one of the bundle's entries replaces raises no alert.
-        var RecordBundleExpiry = func(object any, location string, expiry any, bundle []any) {
-          if expiry.part == "CA" and timeHasPassed(expiry.notAfter) {
-            for other in bundle {
-              if canReplace(expiry, other) {
-                const message = "The CA %s in %s expired at %s, and the newer CA %s is valid. " +
-                  "Remove the old one, and reissue any certificate that still depends on it."
-                old, newer := toJSON(expiry.name), toJSON(other.name)
-                recordEvent(object, "CASuperseded", sprintf(message, old, location, expiry.notAfter, newer))
-                return
-              }
-            }
-          }
-          RecordExpiry(object, location, expiry)
-        }
-      %%}
-
-  util-ca-expiry:
-    template: |
-      {%- import "util-expiry-events" for IsDue, WarningDays -%}
-      {%- import "util-superseded-cas" for RecordBundleExpiry -%}
-      {%- import "util-readable" for LastKnownObject -%}
-      {%%
-        // An object with CAs. Kind is Secret, ConfigMap or ClusterTrustBundle. Expiries come from ca_expiries.
-        type CASource struct {
-          Kind, Namespace, Name string
-          Expiries any
-        }
-
-        var SourceOfCAs = func(kind string, namespace string, name string, bundle string) CASource {
-          return CASource{kind, namespace, name, ca_expiries(bundle, "", WarningDays())}
-        }
-
-        // The sources form one bundle, so a CA in one of them can replace that of another.
-        var isReplaced = func(expiry any, own CASource, sources []CASource) bool {
-          for source in sources | reject(each => each.Kind == own.Kind and each.Name == own.Name) {
-            for other in source.Expiries {
-              if other.name == expiry.name and tostring(other.notAfter) > tostring(expiry.notAfter) {
-                return true
-              }
-            }
-          }
-          return false
-        }
-
-        var WarnOfCAs = func(sources []CASource) {
-          bundle := []any{}
-          for source in sources {
-            bundle = append(bundle, toSlice(source.Expiries)...)
-          }
-          for source in sources {
-            for expiry in source.Expiries {
-              if not IsDue(expiry) or isReplaced(expiry, source, sources) {
-                continue
-              }
-              alias := toLower(source.Kind[:1]) + source.Kind[1:] + "s"
-              location := "ca.crl"
-              if expiry.part == "CA" {
-                location = "the bundle"
-              }
-              if object := LastKnownObject(alias, source.Namespace, source.Name); not isNil(object) {
-                RecordBundleExpiry(object, location, expiry, bundle)
-              }
-            }
-          }
-        }
-      %%}
-
   util-certificate-expiry:
     template: |
+      {%- import "util-certificate-records" -%}
       {%- import "util-certificates" for Certificate -%}
       {%- import "util-expiry-events" for IsDue, RecordExpiry, WarningDays -%}
       {%%
+        const secondsPerDay = 86400
+
         // The hosts of one object mostly share a certificate.
         var checked = map[string]bool{}
 
@@ -139,10 +63,10 @@ templateSnippets:
             return
           }
           checked[key] = true
-          notAfter := tostring(certificate.Info.notAfter)
+          notAfter := certificate.Info.notAfter
           if timeHasPassed(notAfter) {
             recordEvent(secret, "CertificateExpired", "The certificate expired at " + notAfter + ". Renew it.")
-          } else if timeHasPassed(notAfter, -86400 * WarningDays()) {
+          } else if timeHasPassed(notAfter, -secondsPerDay * WarningDays()) {
             recordEvent(secret, "CertificateExpiring", "The certificate expires at " + notAfter + ". Renew it.")
           }
           if certificate.Info.hasIssuer {
@@ -156,14 +80,13 @@ templateSnippets:
         }
       %%}
 
-  # RegisterCertificate warns of the certificates of routes.
+  # Warns of the default certificate. RegisterCertificate warns of those of routes.
   features-200-certificate-expiry:
     template: |
       {%- import "util-default-certificate" for LoadDefaultCertificate -%}
       {%- import "util-certificate-expiry" for WarnOfExpiry -%}
       {%%
-        standard := LoadDefaultCertificate()
-        if standard.Reason == "" {
-          WarnOfExpiry(standard)
+        if certificate := LoadDefaultCertificate(); certificate.Reason == "" {
+          WarnOfExpiry(certificate)
         }
       %%}

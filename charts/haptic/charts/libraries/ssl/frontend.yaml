@@ -1,10 +1,4 @@
-maps:
-  ssl-passthrough.map:
-    ordered: false
-    template: |
-      # SNI name, or *.domain -> TCP backend
-      {{ incremental_ranked_text_fragment("routes", "ssl-passthrough.map") }}
-
+# The HTTPS frontend, which decrypts requests and then routes them like those of the HTTP frontend.
 templateSnippets:
   global-settings-300-ssl:
     template: |
@@ -31,28 +25,31 @@ templateSnippets:
       {%- import "util-ports" for Port -%}
       {%- import "util-stapling" for StaplingOption -%}
       {%%-
+        // The hooks may change crtList["lines"].
         crtList := map[string]string{"lines": incremental_ranked_text_fragment("routes", "certificates.list")}
         _ = render_glob "ssl-certificates-*" inherit_context
         lines := crtList["lines"]
-        standard := LoadDefaultCertificate()
-        if standard.Reason == "" {
-          line := fileRegistry.Register("cert", "default.pem", standard.PEM)
-          if option := StaplingOption(standard); option != "" {
+        certificate := LoadDefaultCertificate()
+        if certificate.Reason == "" {
+          line := fileRegistry.Register("cert", "default.pem", certificate.PEM)
+          if option := StaplingOption(certificate); option != "" {
             line += " [" + option + "]"
           }
           // The filter keeps the names in the default certificate from hiding a route's own certificate.
           lines = line + " *\n" + lines
-        } else if not isNil(standard.Secret) {
+        } else if not isNil(certificate.Secret) {
           effect := ". TLS handshakes fail for hosts without their own certificate."
-          recordEvent(standard.Secret, standard.Reason, standard.Message + effect)
+          recordEvent(certificate.Secret, certificate.Reason, certificate.Message + effect)
         }
-        show TLSOptions(Port{crtList: "certificates.list", hasDefault: standard.Reason == ""}, lines)
+        show TLSOptions(Port{crtList: "certificates.list", hasDefault: certificate.Reason == ""}, lines)
       -%%}
 
   frontends-300-https:
     template: |
       {% import "util-bind" for Bind %}
       {% import "util-internal-socket" for InternalSocket %}
+      {% import "util-passthrough-frontend" for PassthroughFrontend %}
+      {% import "util-proxy-ports" for ProxyBind %}
       {% import "util-quic-bind" for QuicBind %}
       {% import "util-reason" for Reason %}
       {% import "util-session-tickets" for WithTicketOption %}
@@ -63,16 +60,21 @@ templateSnippets:
           {% ssl += " ca-ignore-err all crt-ignore-err all" %}
       {% end %}
       {% bind := Bind(port) %}
-      {% if incremental_value_count("routes", "ssl-passthrough.map") > 0 %}
+      {% hasPassthrough := incremental_value_count("routes", "ssl-passthrough.map") > 0 %}
+      {% if hasPassthrough %}
           {% socket := InternalSocket("https") %}
-      {{ render "ssl-passthrough" inherit_context }}
+      {{ PassthroughFrontend(bind, socket) -}}
           {% bind = "bind " + socket + " name internal accept-proxy" %}
       {% end %}
 
       frontend https from haptic-frontend
           {{ bind }} {{ ssl }} alpn h2,http/1.1{% if ssl not contains "verify" %} # haptic:no-guard{% end %}
-      {{ render "ssl-proxy-port" inherit_context }}
-          # Snippets: https-bind-extra-*
+      {# With passthrough, the additional port for the PROXY protocol belongs to the TCP frontend. #}
+      {% if proxyBind := ProxyBind("httpsPort"); proxyBind != "" and not hasPassthrough %}
+          {{ proxyBind }} {{ ssl }} alpn h2,http/1.1
+      {% end %}
+      {# These hooks see the bind options as `ssl`. #}
+      {{ on_own_lines(render_glob "ssl-further-binds-*" inherit_context) }}    # Snippets: https-bind-extra-*
       {{- on_own_lines(render_glob "https-bind-extra-*") }}
       {% if extraContext.http3.enabled %}
       {{ QuicBind(port, "quic", ssl + " alpn h3") }}
@@ -106,48 +108,3 @@ templateSnippets:
       {% if templateSnippets contains "frontends-300-https" %}
       https {% if incremental_value_count("routes", "ssl-passthrough.map") > 0 %}ssl-tcp{% end %}
       {% end %}
-
-  client-relays-300-passthrough:
-    template: |
-      {% if templateSnippets contains "frontends-300-https" %}
-      {% if incremental_value_count("routes", "ssl-passthrough.map") > 0 %}ssl-loopback{% end %}
-      {% end %}
-
-  internal-hops-300-passthrough:
-    template: '{{ min(1, incremental_value_count("routes", "ssl-passthrough.map")) }}'
-
-  # While any host uses passthrough, a TCP frontend owns the port and hands other connections to the HTTPS frontend.
-  # Inherits: bind, socket
-  ssl-passthrough:
-    template: |
-      {% hosts := pathResolver.GetPath("ssl-passthrough.map", "map") %}
-
-      frontend ssl-tcp from haptic-tcp
-          {# The relay to the frontend that decrypts has no timeout, so this one ends a half-closed connection. #}
-          timeout client-fin {{ extraContext.timeouts.clientFin | fallback(extraContext.timeouts.tunnel) }}
-          {# The relay cannot see its end while its buffer is full, so the kernel drops a client that never reads. #}
-          {{ bind }} tcp-ut {{ extraContext.timeouts.tunnel }}
-          # Snippets: ssl-tcp-bind-extra-*
-      {{- on_own_lines(render_glob "ssl-tcp-bind-extra-*") }}
-      {{ render "frontend-connection" }}
-          tcp-request inspect-delay 5s
-          tcp-request content reject unless { req.ssl_hello_type 1 }
-          # ---- 1. Find the route ----
-          tcp-request content set-var(txn.host) req.ssl_sni,lower
-          tcp-request content set-var(txn.backend_name) var(txn.host),map_str({{ hosts }})
-          # A wildcard does not capture a host that has routes of its own.
-          acl has_routes var(txn.host),map_str({{ pathResolver.GetPath("host.map", "map") }}) -m found
-          {% wildcard := "var(txn.host),regsub(^[^.]+,*),map_str(" + hosts + ")" %}
-          tcp-request content set-var(txn.backend_name,ifnotset) {{ wildcard }} unless has_routes
-          # Snippets: ssl-tcp-request-*
-      {{- on_own_lines(render_glob "ssl-tcp-request-*") }}
-      {{ render "frontend-tcp-overload" }}
-          # ---- 3. Choose the backend, which has the guards. Other hosts go to frontend https. ----
-          use_backend %[var(txn.backend_name)]
-          default_backend ssl-loopback
-
-      backend ssl-loopback from haptic-base
-          mode tcp
-          timeout tunnel 24d
-          tcp-request content set-log-level silent
-          server https {{ socket }} send-proxy-v2

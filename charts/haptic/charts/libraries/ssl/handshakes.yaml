@@ -1,3 +1,4 @@
+# Rules that keep a request from using a TLS handshake that was made with other settings than those of its host.
 # A connection outlives the settings that it was negotiated with, and can carry requests for other hosts.
 templateSnippets:
   ssl-remember-client-cas:
@@ -8,6 +9,8 @@ templateSnippets:
           tcp-request session set-var(sess.host_ca) ssl_fc_sni,lower,regsub(^,handshake-ca/),{{ lookup }}
           tcp-request session set-var(sess.wildcard_ca) ssl_fc_sni,lower,regsub(^[^.]+,handshake-ca/*),{{ lookup }}
 
+  # Answers 421, so that the client opens a new connection. ingress/tls-lines.yaml publishes the entries: an id of 16
+  # characters for a host with its own ciphers. The entry of the host, looked up second, replaces that of its wildcard.
   ssl-check-ciphers:
     template: |
       {% import "util-reason" for Reason %}

@@ -1,7 +1,8 @@
+# HTTP/3, which extraContext.http3.enabled turns on.
 templateSnippets:
+  # The bind line for QUIC. `name` must start with "quic", by which frontend-connection recognizes it.
   util-quic-bind:
     template: |
-      {# frontend-connection recognizes a QUIC bind by its name, which starts with "quic". #}
       {% macro QuicBind(port int, name string, options string) %}
           .if streq("${HAPTIC_BIND_ADDRESS-*}","[::]")
           bind quic6@[::]:{{ port }} v4v6 name {{ name }} {{ options }}

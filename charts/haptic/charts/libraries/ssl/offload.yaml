@@ -8,6 +8,7 @@ templateSnippets:
           {{ Bind(port) }} name offload
       {% end %}
 
+  # Marks the requests of these ports as HTTPS.
   frontend-extra-020-offload:
     template: |
       {% import "util-ports" for OffloadPrefix %}

@@ -1,3 +1,4 @@
+# Moves clients from HTTP to HTTPS, with a redirect and with HSTS.
 maps:
   hsts.map:
     ordered: false
@@ -6,6 +7,7 @@ maps:
       {{ incremental_ranked_text_fragment("routes", "hsts.map") }}
 
 templateSnippets:
+  # Redirects the plain HTTP requests of routes with the flag https-redirect, except ACME challenges.
   frontend-filters-100-https-redirect:
     template: |
       {% import "util-acme" for AcmeChallengePath %}
@@ -17,7 +19,8 @@ templateSnippets:
           {% isChallenge := "{ var(txn.path) -m beg " + AcmeChallengePath + " }" %}
           http-request redirect {{ redirect }} if redirects !secure !{{ isChallenge }} {{ Reason("https_redirect") }}
 
-  # A route with the flag hsts takes its value from the map. Without an entry it sends no header.
+  # Sends Strict-Transport-Security. A route with the flag hsts takes its value from the map, and without an entry it
+  # sends none. Other routes use extraContext.hsts.
   frontend-filters-110-hsts:
     template: |
       {% hsts := extraContext.hsts %}

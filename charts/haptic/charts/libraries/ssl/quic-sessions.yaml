@@ -1,3 +1,4 @@
+# Keeps a client from resuming a QUIC session for a host whose client CA has not verified it.
 # QUIC resumes sessions even without tickets and a cache. Before its fixes of August 2026, HAProxy also resumed them
 # under another host's client CA. On such versions, a table lists the certificates that full handshakes have verified.
 templateSnippets:

@@ -1,3 +1,4 @@
+# The resources that the ssl library watches, and its general settings.
 watchedResources:
   tlsSecrets:
     apiVersion: v1

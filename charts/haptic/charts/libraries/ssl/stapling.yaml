@@ -17,6 +17,7 @@ templateSnippets:
 
   util-stapling:
     template: |
+      {%- import "util-certificate-records" -%}
       {%- import "util-certificates" for Certificate -%}
       {%%
         var isListed = func(url string) bool {

@@ -1,0 +1,6 @@
+# Snippets of earlier releases, with their successors.
+templatingSettings:
+  extraContext:
+    removedSnippets:
+      ssl-passthrough: util-passthrough-frontend
+      ssl-proxy-port: frontends-300-https
