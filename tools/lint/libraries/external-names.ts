@@ -16,7 +16,7 @@ export const EXTERNAL_FIELDS: readonly string[] = [
   // The content of a ClusterTrustBundle.
   "trustBundle",
   // Types of watched resources.
-  ...words("T EndpointsConditions"),
+  ...words("T EndpointsConditions SpecPorts"),
   // Results of template functions.
   ...words("bits block dnsNames hasIssuer keyAlgorithm mustStaple notAfter ocspURL pem selfSigned subject valid"),
   ...words("content hasAnswer invalidLines isRejected keyId notBefore part stored warnAt warnUntil"),

@@ -24,28 +24,34 @@ templateSnippets:
       {%- import "util-backend-servers" for ResolveDirectly -%}
       {%- import "util-dns" for CompanionServer, Resolve -%}
       {%- import "util-names" for IsIP -%}
+      {%- import "util-server-records" for BackendServer -%}
       {%%
         const MaxAddresses = 8
 
         // A server and its copies NAME_addr2 and so on, one for each address that its DNS name may have.
         // dns-servers.lua, route-sessions.lua and src/common/address-servers.ts know that suffix.
-        var AddressServers = func(server map[string]any) []map[string]any {
-          servers := []map[string]any{server}
-          for i := 2; i <= MaxAddresses and not IsIP(server.address); i++ {
-            suffix := "_addr" + i
+        var AddressServers = func(server BackendServer) []BackendServer {
+          servers := []BackendServer{server}
+          if IsIP(server.address) {
+            return servers
+          }
+          for number := 2; number <= MaxAddresses; number++ {
+            suffix := "_addr" + number
             extra := regexp(`( cookie \S+)$`).ReplaceAll(server.extra, "${1}" + suffix)
-            servers = append(servers, merge(server, map[string]any{"name": server.name + suffix, "extra": extra}))
+            servers = append(servers, merge(server, BackendServer{name: server.name + suffix, extra: extra}))
           }
           return servers
         }
 
-        // HAProxy gives each of these another address. The first one's placeholder shows that DNS has not answered yet.
-        var Companions = func(servers []map[string]any) []map[string]any {
-          companions, extra := []map[string]any{}, Resolve
-          for _, server := range servers {
+        // The servers of the companion backend, to each of which HAProxy gives another address. The first one's
+        // placeholder shows that DNS has not answered yet.
+        var Companions = func(servers []BackendServer) []BackendServer {
+          companions, extra := []BackendServer{}, Resolve
+          for server in servers {
             name := CompanionServer(server.name, server.address)
-            companion := map[string]any{"name": name, "address": server.address, "port": server.port, "extra": extra}
-            companions, extra = append(companions, companion), ResolveDirectly
+            companion := BackendServer{name: name, address: server.address, port: server.port, extra: extra}
+            companions = append(companions, companion)
+            extra = ResolveDirectly
           }
           return companions
         }
@@ -57,31 +63,35 @@ templateSnippets:
       {%- import "util-backend-servers" for ResolveDirectly -%}
       {%- import "util-dns" for AwaitAddress, CompanionBackend, NoAddress -%}
       {%- import "util-dns-servers" for AddressServers, Companions -%}
+      {%- import "util-route-records" for BackendSpec -%}
+      {%- import "util-server-records" for BackendServer -%}
       {%%
         // Like Backend, for the result of BackendServers if all servers have DNS names, or may be the pod itself.
-        var DNSBackend = func(name string, servers []any, options map[string]any) string {
-          targets, companions := []any{}, []any{}
-          for _, server := range servers {
+        var DNSBackend = func(name string, servers []BackendServer, options BackendSpec) string {
+          targets, companions := []BackendServer{}, []BackendServer{}
+          for server in servers {
             extra := replace(server.extra, ResolveDirectly, NoAddress)
-            copies := AddressServers(merge(server, map[string]any{"extra": extra}))
-            targets = append(targets, toSlice(copies)...)
-            companions = append(companions, toSlice(Companions(copies))...)
+            copies := AddressServers(merge(server, BackendServer{extra: extra}))
+            targets = append(targets, copies...)
+            companions = append(companions, Companions(copies)...)
           }
           body := append(AwaitAddress(), toStringSlice(options.body)...)
-          section := Backend(name, targets, merge(options, map[string]any{"body": body}))
-          return section + Backend(CompanionBackend(name), companions, map[string]any{"mode": "tcp"})
+          section := Backend(name, targets, merge(options, BackendSpec{body: body}))
+          return section + Backend(CompanionBackend(name), companions, BackendSpec{mode: "tcp"})
         }
       %%}
 
   util-dns-usage:
     template: |
       {%%
+        // Whether any backend has a companion.
         var UsesDNS = func() bool {
           services := incremental_value_count("backends-500-services", "features")
           return services + incremental_value_count("routes", "dns") > 0
         }
       %%}
 
+  # Loads dns-servers.lua, with the file that keeps the addresses across a reload.
   global-settings-700-dns:
     template: |
       {% import "util-dns-usage" for UsesDNS %}

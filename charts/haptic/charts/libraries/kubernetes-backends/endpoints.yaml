@@ -1,9 +1,11 @@
+# Reads the addresses behind a Service port from its EndpointSlices.
 templateSnippets:
   util-endpoints:
     template: |
       {%- import "util-names" for IsIP -%}
       {%- import "util-services" for IsExternalHost, ServicePort -%}
       {%%
+        // The states of an endpoint, from worst to best. A draining one is terminating, but still serves.
         const Unready = 0
         const Draining = 1
         const Ready = 2
@@ -17,9 +19,9 @@ templateSnippets:
 
         // Kubernetes defines a missing "ready" as true.
         var stateOf = func(conditions resources.endpointSlices.EndpointsConditions) int {
-          ready := conditions | dig("ready") | fallback(true)
-          if dig(conditions, "terminating") {
-            if conditions | dig("serving") | fallback(ready) {
+          ready := conditions.ready | fallback(true)
+          if conditions.terminating {
+            if conditions.serving | fallback(ready) {
               return Draining
             }
           } else if ready {
@@ -28,15 +30,15 @@ templateSnippets:
           return Unready
         }
 
-        var isTCP = func(port any) bool {
-          return dig_string(port, "TCP", "protocol") == "TCP"
+        var isTCP = func(slicePort resources.endpointSlices.Ports) bool {
+          return slicePort.protocol == nil or slicePort.protocol == "TCP"
         }
 
         var isNamedByAnySlice = func(port ServicePort) bool {
           metadata := port.Service.metadata
-          for _, slice := range resources.endpointSlices.Fetch(metadata.namespace, metadata.name) {
-            for _, each := range slice.ports {
-              if slice.endpoints and tostring(each.name) == port.Name and isTCP(each) {
+          for slice in resources.endpointSlices.Fetch(metadata.namespace, metadata.name) {
+            for slicePort in slice.ports {
+              if slice.endpoints and slicePort.name == port.Name and isTCP(slicePort) {
                 return true
               }
             }
@@ -47,17 +49,18 @@ templateSnippets:
         // Whether a slice without the port's name serves its numeric targetPort. Slices keep a port's old name for a
         // moment after it is renamed, and hand-written ones often have no name.
         var servesTarget = func(slice resources.endpointSlices.T, port ServicePort) bool {
-          names := []string{}
-          for _, each := range port.Service.spec.ports {
-            if tostring(each.name) == port.Name and each.targetPort and not isdigit(tostring(each.targetPort)) {
+          portNames := []string{}
+          for servicePort in port.Service.spec.ports {
+            hasNamedTarget := servicePort.targetPort and not isdigit(tostring(servicePort.targetPort))
+            if servicePort.name == port.Name and hasNamedTarget {
               return false
             }
-            names = append(names, tostring(each.name))
+            portNames = append(portNames, tostring(servicePort.name))
           }
           // With a selector, a slice without ports has the pods that lack every named target port.
           fits := not port.Service.spec.selector and not slice.ports
-          for _, each := range slice.ports {
-            if isTCP(each) and toint(each.port) == port.Target and names not contains tostring(each.name) {
+          for slicePort in slice.ports {
+            if isTCP(slicePort) and slicePort.port == port.Target and portNames not contains tostring(slicePort.name) {
               fits = true
             }
           }
@@ -69,9 +72,9 @@ templateSnippets:
 
         // The slice's port for a Service port, or 0. An entry without a number stands for all ports.
         var PortOf = func(slice resources.endpointSlices.T, port ServicePort) int {
-          for _, each := range slice.ports {
-            if tostring(each.name) == port.Name and isTCP(each) {
-              return each | dig("port") | fallback(port.Target) | toint()
+          for slicePort in slice.ports {
+            if slicePort.name == port.Name and isTCP(slicePort) {
+              return slicePort | dig("port") | fallback(port.Target) | toint()
             }
           }
           if not port.Service.spec.ports or servesTarget(slice, port) {
@@ -81,17 +84,21 @@ templateSnippets:
         }
 
         // A pod can be in several slices at once. The choice must not depend on their order.
-        var isBetter = func(a Endpoint, b Endpoint) bool {
-          return a.State > b.State or a.State == b.State and a.Address + ":" + a.Port < b.Address + ":" + b.Port
+        var isBetter = func(endpoint Endpoint, other Endpoint) bool {
+          if endpoint.State != other.State {
+            return endpoint.State > other.State
+          }
+          return endpoint.Address + ":" + endpoint.Port < other.Address + ":" + other.Port
         }
 
+        // Adds the usable endpoints of a slice. Each is named after its pod, or else after its address and port.
         var AddEndpoints = func(endpoints map[string]Endpoint, slice resources.endpointSlices.T, port int) {
-          for _, each := range slice.endpoints {
-            if not each.addresses {
+          for entry in slice.endpoints {
+            if not entry.addresses {
               continue
             }
             // The addresses of one endpoint are interchangeable.
-            address := trimSuffix(tostring(each.addresses[0]), ".")
+            address := trimSuffix(tostring(entry.addresses[0]), ".")
             if slice.addressType == "FQDN" {
               if not (extraContext.externalName.enabled and IsExternalHost(address)) {
                 continue
@@ -99,11 +106,11 @@ templateSnippets:
             } else if not IsIP(address) {
               continue
             }
-            name := each | dig_string("", "targetRef", "name")
+            name := entry | dig_string("", "targetRef", "name")
             if len(name) > 253 or not regex_search(name, `^[a-z0-9][-a-z0-9.]*$`) {
               name = replace(address, ":", "_") + "_" + port
             }
-            endpoint := Endpoint{address, port, stateOf(each.conditions), dig(each, "hints")}
+            endpoint := Endpoint{address, port, stateOf(entry.conditions), dig(entry, "hints")}
             if other, seen := endpoints[name]; not seen or isBetter(endpoint, other) {
               endpoints[name] = endpoint
             }
@@ -120,8 +127,8 @@ templateSnippets:
             return endpoints
           }
           slices := resources.endpointSlices.Fetch(service.metadata.namespace, service.metadata.name)
-          for _, family := range append(toStringSlice(service.spec.ipFamilies), "IPv4", "IPv6", "FQDN") {
-            for _, slice := range slices {
+          for family in append(toStringSlice(service.spec.ipFamilies), "IPv4", "IPv6", "FQDN") {
+            for slice in slices {
               number := PortOf(slice, port)
               if dig_string(slice, "IPv4", "addressType") == family and number > 0 and number < 65536 {
                 AddEndpoints(endpoints, slice, number)

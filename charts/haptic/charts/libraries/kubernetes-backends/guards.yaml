@@ -4,35 +4,43 @@ templateSnippets:
   util-backend-guards:
     template: |
       {%- import "util-reason" for Reason -%}
+      {%- import "util-route-records" for BackendSpec -%}
       {%%
         const Uncacheable = "http-request set-var(txn.uncacheable) int(1)"
 
         // The actions that can end a request, each between spaces.
         const guardActions = " deny reject tarpit silent-drop auth return redirect use-service "
 
-        // This runs for each path, where a regular expression would take much of the object's work budget.
+        // The action of an HAProxy rule, such as "deny", or "". This runs for each path, where a regular expression
+        // would take much of the object's work budget.
+        var actionOf = func(line string) string {
+          words := split(replace(line, "\t", " "), " ") | filter(word => word != "")
+          switch {
+          case words[0] == "redirect":
+            return words[0]
+          case len(words) > 1 and (words[0] == "http-request" or words[0] == "http-response"):
+            return words[1]
+          case len(words) > 2 and words[0] == "tcp-request":
+            return words[2]
+          }
+          return ""
+        }
+
+        // Whether the rule ends like "if { be_conn gt 100 }".
+        var isConnectionLimit = func(line string) bool {
+          withoutReason := trimSuffix(line, " " + Reason("backend_share"))
+          ruleAndLimit := split(trimSuffix(withoutReason, " }"), " if { be_conn gt ")
+          return len(ruleAndLimit) == 2 and isdigit(ruleAndLimit[1])
+        }
+
         var isGuard = func(line string) bool {
           if line == "" or line contains "# haptic:no-guard" or hasPrefix(line, "http-request set-") {
             return false
           }
-          words := split(replace(line, "\t", " "), " ") | filter(word => word != "")
-          action := ""
-          switch {
-          case words[0] == "redirect":
-            action = words[0]
-          case len(words) > 1 and (words[0] == "http-request" or words[0] == "http-response"):
-            action = words[1]
-          case len(words) > 2 and words[0] == "tcp-request":
-            action = words[2]
-          }
-          if guardActions not contains (" " + action + " ") and not hasPrefix(action, "lua.") {
-            return false
-          }
-          // The HTTPS redirect and the connection limit, "… if { be_conn gt 100 }", do not decide who has access.
-          withoutReason := trimSuffix(line, " " + Reason("backend_share"))
-          ruleAndLimit := split(trimSuffix(withoutReason, " }"), " if { be_conn gt ")
-          isLimit := len(ruleAndLimit) == 2 and isdigit(ruleAndLimit[1])
-          return not isLimit and line not contains "redirect scheme https"
+          action := actionOf(line)
+          mayEndRequest := guardActions contains (" " + action + " ") or hasPrefix(action, "lua.")
+          // The connection limit and the HTTPS redirect do not decide who has access.
+          return mayEndRequest and not isConnectionLimit(line) and line not contains "redirect scheme https"
         }
 
         // The rules in the text that can keep a request from the pods.
@@ -40,12 +48,13 @@ templateSnippets:
           return split(text, "\n") | map(line => strip(line)) | filter(isGuard)
         }
 
-        // HAProxy ignores these in a TCP backend.
+        // The guards that HAProxy ignores in a TCP backend.
         var HTTPGuards = func(text string) []string {
           return Guards(text) | reject(rule => hasPrefix(rule, "tcp-"))
         }
 
-        var BackendRules = func(options map[string]any) string {
+        // All lines that the options add to a backend and its profile.
+        var BackendRules = func(options BackendSpec) string {
           return join(toStringSlice(options.profile), "\n") + "\n" + join(toStringSlice(options.body), "\n")
         }
 
@@ -61,7 +70,7 @@ templateSnippets:
         }
 
         // A cache hit would skip the backend's guards, so its responses are not stored.
-        var WithoutCaching = func(options map[string]any) map[string]any {
+        var WithoutCaching = func(options BackendSpec) BackendSpec {
           for list in []string{"profile", "body"} {
             if lines := toStringSlice(options[list]); extraContext.sharedCache.enabled and Guards(join(lines, "\n")) {
               return merge(options, map[string]any{list: append([]string{Uncacheable}, lines...)})
@@ -82,7 +91,7 @@ templateSnippets:
         }
       -%%}
 
-  # A rule that denies requests by a variable would admit them if a hop lost it.
+  # Has internal hops pass these variables on. A rule that denies requests by one would admit them if a hop lost it.
   hop-variables-999-guards:
     template: |
       {%- import "util-backend-guards" for GuardVariables -%}
@@ -92,19 +101,21 @@ templateSnippets:
         show "\n", names | unique() | sort_strings() | join(" ")
       -%%}
 
-  # Keeps a guarded HTTP backend out of the cache, and closes a TCP backend that has HTTP guards. It sees the Service as
-  # `item`, and changes the `options` that all hooks have left.
-  # Inherits: options
-  enforce-backend-guards:
+  util-enforce-guards:
     template: |
       {%- import "util-backend-guards" for BackendRules, HTTPGuards, WithoutCaching -%}
-      {%%-
-        if options.mode != "tcp" {
-          marked := WithoutCaching(options)
-          options["profile"], options["body"] = marked.profile, marked.body
-        } else if HTTPGuards(BackendRules(options)) {
-          options["profile"], options["body"] = []string{}, []string{"tcp-request content reject"}
-          problem := "A TCP backend of this Service cannot enforce its HTTP rule, so it accepts no connections."
-          recordEvent(item, "UnsupportedGuard", problem + " Use a tcp-request rule in the snippet.")
+      {%- import "util-route-records" for BackendSpec -%}
+      {%%
+        // Changes the options to keep a guarded HTTP backend out of the cache, or to close a TCP backend that has HTTP
+        // guards.
+        var EnforceGuards = func(service resources.services.T, options BackendSpec) {
+          if options.mode != "tcp" {
+            uncached := WithoutCaching(options)
+            options.profile, options.body = uncached.profile, uncached.body
+          } else if HTTPGuards(BackendRules(options)) {
+            options.profile, options.body = []string{}, []string{"tcp-request content reject"}
+            problem := "A TCP backend of this Service cannot enforce its HTTP rule, so it accepts no connections."
+            recordEvent(service, "UnsupportedGuard", problem + " Use a tcp-request rule in the snippet.")
+          }
         }
-      -%%}
+      %%}

@@ -12,7 +12,7 @@ templateSnippets:
   util-own-ports:
     template: |
       {%%
-        // Those that the settings decide. Each private-ports-* snippet prints further ones, with a space after each.
+        // The private ports that the settings decide. Each private-ports-* hook prints more, with a space after each.
         var FixedPrivatePorts = func() []string {
           ports := []string{tostring(extraContext.ports.status)}
           for _, port := range extraContext.gateway.sidecarPorts {
@@ -25,7 +25,8 @@ templateSnippets:
           return append(ports, split(strip(others), " ")...) | reject(port => port == "")
         }
 
-        // An IP address with such a port takes the way of a DNS name. No Gateway's change reruns the caller.
+        // If so, even an IP address is checked like a DNS name. It counts every port that a listener could get, so that
+        // no change to a Gateway reruns the caller.
         var MayBePrivatePort = func(port int) bool {
           listeners := extraContext.gateway.podPorts
           mayBeListener := port >= toint(listeners.first) and port <= toint(listeners.last)
@@ -33,7 +34,8 @@ templateSnippets:
         }
       %%}
 
-  # Each listener-ports-* snippet prints the ports that objects have opened, with a space after each.
+  # Tells dns-servers.lua the ports.
+  # Each listener-ports-* hook prints the ports that objects have opened, with a space after each.
   global-settings-690-private-ports:
     template: |
       {% import "util-dns-usage" for UsesDNS %}

@@ -1,3 +1,4 @@
+# The server keywords and rules for the protocol that a backend's pods speak: HTTP/1.1 or HTTP/2, with or without TLS.
 templateSnippets:
   util-upgrade-offers:
     template: |
@@ -26,6 +27,7 @@ templateSnippets:
           return ""
         }
 
+        // `flags` are the keywords of a server, separated by spaces.
         var HasKeyword = func(flags string, keyword string) bool {
           return (" " + flags + " ") contains (" " + keyword + " ")
         }
@@ -67,29 +69,29 @@ templateSnippets:
         }
       %%}
 
-  # HAProxy 3.4 adds a backend without a reload only if its profile is already loaded.
+  # Preloads the profiles of HTTP/2 backends. HAProxy 3.4 adds a backend without a reload only if its profile is loaded.
   features-110-http2-profiles:
     template: |
       {%- import "util-backend" for Profile -%}
       {%- import "util-backend-protocols" for HTTP2Rules -%}
+      {%- import "util-route-records" for BackendSpec, RetrySpec -%}
       {%%
         names := map[bool]string{false: "HTTP/2", true: "HTTP/2 with TLS"}
         for tls in []bool{false, true} {
-          Profile("", map[string]any{"mode": "http", "profile": HTTP2Rules(tls), "purpose": names[tls]})
+          Profile("", BackendSpec{mode: "http", profile: HTTP2Rules(tls), purpose: names[tls]})
         }
         if not capabilities.supports_dynamic_backends {
           return
         }
         for tls in []bool{false, true} {
           lines := append([]string{"http-reuse always"}, HTTP2Rules(tls)...)
-          Profile("", map[string]any{"profile": lines, "purpose": "gRPC auth services, " + names[tls]})
+          Profile("", BackendSpec{profile: lines, purpose: "gRPC auth services, " + names[tls]})
         }
         settings := map[string]any{"timeout tunnel": ""}
-        Profile("", map[string]any{"profile": HTTP2Rules(true), "settings": settings, "purpose": names[true]})
+        Profile("", BackendSpec{profile: HTTP2Rules(true), settings: settings, purpose: names[true]})
         for attempts in append([]any{nil, 0}, toSlice(extraContext.preloadedRetries.attempts)...) {
-          retry := map[string]any{"attempts": attempts}
           purpose := sprintf("HTTP/2, retries (%v)", attempts | fallback("default"))
-          Profile("", map[string]any{"profile": HTTP2Rules(false), "retry": retry, "purpose": purpose})
+          Profile("", BackendSpec{profile: HTTP2Rules(false), retry: RetrySpec{attempts: attempts}, purpose: purpose})
         }
       %%}
 

@@ -1,3 +1,4 @@
+# Finds the port of a Service that a route names, and requests a backend for it.
 templateSnippets:
   util-services:
     template: |
@@ -18,6 +19,15 @@ templateSnippets:
           return IsHostname(host) and not regex_search(host, `^\*|(^|\.)localhost(\.|$)|[^.]{64}`)
         }
 
+        var readPort = func(service resources.services.T, entry resources.services.SpecPorts) ServicePort {
+          port := ServicePort{Service: service, Name: entry.name, AppProtocol: entry.appProtocol}
+          port.Number, port.Target = toint(entry.port), toint(entry.port)
+          if isdigit(tostring(entry.targetPort)) and toint(entry.targetPort) > 0 {
+            port.Target = toint(entry.targetPort)
+          }
+          return port
+        }
+
         // Finds a Service's TCP port by name or number.
         var ResolveService = func(namespace string, name string, port string) ServicePort {
           service := resources.services.GetSingle(namespace, name)
@@ -27,120 +37,35 @@ templateSnippets:
           unusable := func(reason string, problem string) ServicePort {
             return ServicePort{Service: service, Reason: reason, Message: "Service " + toJSON(name) + " " + problem}
           }
-          external := dig_string(service, "", "spec", "type") == "ExternalName"
-          if external and not extraContext.externalName.enabled {
+          isExternal := dig_string(service, "", "spec", "type") == "ExternalName"
+          if isExternal and not extraContext.externalName.enabled {
             problem := "has the type ExternalName, and extraContext.externalName.enabled is false"
             return unusable("UnsupportedService", problem)
           }
-          if external and not IsExternalHost(trimSuffix(service.spec.externalName, ".")) {
+          if isExternal and not IsExternalHost(trimSuffix(service.spec.externalName, ".")) {
             return unusable("UnsupportedService", "has an invalid, loopback or link-local externalName")
           }
-          for _, each := range service.spec.ports {
-            matches := tostring(each.name) == port or tostring(each.port) == port
-            if matches and dig_string(each, "TCP", "protocol") == "TCP" {
-              found := ServicePort{Service: service, Name: each.name, AppProtocol: each.appProtocol}
-              found.Number, found.Target = toint(each.port), toint(each.port)
-              if isdigit(tostring(each.targetPort)) and toint(each.targetPort) > 0 {
-                found.Target = toint(each.targetPort)
-              }
-              return found
+          for entry in service.spec.ports {
+            matches := tostring(entry.name) == port or tostring(entry.port) == port
+            if matches and dig_string(entry, "TCP", "protocol") == "TCP" {
+              return readPort(service, entry)
             }
           }
           // ExternalName and headless Services do not have to list their ports.
-          if (external or not service.spec.ports) and regex_search(port, `^[1-9]\d{0,4}$`) and toint(port) < 65536 {
+          takesAnyPort := isExternal or not service.spec.ports
+          if takesAnyPort and regex_search(port, `^[1-9]\d{0,4}$`) and toint(port) < 65536 {
             return ServicePort{Service: service, Number: toint(port), Target: toint(port)}
           }
           return unusable("ServicePortNotFound", "has no TCP port " + toJSON(port))
         }
       %%}
 
-  # Routes depend on this summary, so that a Service's labels, status and other ports do not render them again.
-  route-data-010-service-port:
-    incremental: {mode: function}
-    template: |
-      {%- import "util-hook-variables" for MayBeRead -%}
-      {%- import "util-service-summaries" for PortSummary -%}
-      {%- import "util-services" for ResolveService -%}
-      {%%-
-        // A user's ResolveService may read its route or record Events, which a function cannot.
-        summary := PortSummary{HooksReadPort: replacedSnippets contains "util-services" or MayBeRead("resolved")}
-        if not summary.HooksReadPort {
-          port := ResolveService(props.namespace, props.name, props.port)
-          summary = PortSummary{Name: port.Name, AppProtocol: port.AppProtocol, Reason: port.Reason}
-          summary.Message = port.Message
-        }
-        if service := resources.services.GetSingle(props.namespace, props.name); not isNil(service) {
-          metadata := map[string]any{"namespace": props.namespace, "name": props.name, "uid": service.metadata.uid}
-          metadata["annotations"] = service.metadata.annotations
-          spec := map[string]any{"trafficDistribution": dig(service, "spec", "trafficDistribution")}
-          if dig(service, "spec", "type") == "ExternalName" {
-            spec["type"] = "ExternalName"
-          }
-          if props.port == "" and service.spec.ports {
-            summary.FirstPort = tostring(service.spec.ports[0].port)
-          }
-          summary.Service = map[string]any{"apiVersion": "v1", "kind": "Service", "metadata": metadata, "spec": spec}
-          summary.HooksReadService = MayBeRead("service", "object", ".object")
-        }
-        shared.Return(summary)
-      -%%}
-
-  util-service-summaries:
-    template: |
-      {%%
-        // Part of a ServicePort. Only the summary of the port "" has FirstPort.
-        type PortSummary record {
-          Service any
-          Name, AppProtocol, Reason, Message, FirstPort string
-          HooksReadPort, HooksReadService bool
-        }
-
-        var SummarizePort = func(namespace string, name string, port string) PortSummary {
-          props := map[string]any{"namespace": namespace, "name": name, "port": port}
-          return shared.Call("route-data-010-service-port", props)
-        }
-
-        // The Service's identity and annotations. Its first route, and a user's hook that may read it, get all of it.
-        // Every port gives the same result, but the one that the route uses needs no run of its own.
-        var ServiceForHooks = func(namespace string, name string, port string) resources.services.T {
-          if hasOtherReaders("services", namespace, name) {
-            if summary := SummarizePort(namespace, name, port); not summary.HooksReadService {
-              return summary.Service
-            }
-          }
-          return resources.services.GetSingle(namespace, name)
-        }
-
-        var ServiceOfPath = func(ingress any, path any) resources.services.T {
-          target := path.backend.service
-          port := tostring(target.port.name)
-          if port == "" {
-            port = tostring(toint(target.port.number))
-          }
-          return ServiceForHooks(ingress.metadata.namespace, tostring(target.name), port)
-        }
-      %%}
-
-  util-route-port:
-    template: |
-      {%- import "util-service-summaries" for PortSummary, SummarizePort -%}
-      {%- import "util-services" for ResolveService, ServicePort -%}
-      {%%
-        // ResolveService for routes, which need no port numbers. A summary does not pay for a Service with one route.
-        var RoutePort = func(namespace string, name string, port string) ServicePort {
-          if hasOtherReaders("services", namespace, name) {
-            if found := SummarizePort(namespace, name, port); not found.HooksReadPort {
-              return ServicePort{found.Service, found.Name, found.AppProtocol, found.Reason, found.Message, 0, 0}
-            }
-          }
-          return ResolveService(namespace, name, port)
-        }
-      %%}
-
   util-service-backend:
     template: |
       {%- import "util-route-port" for RoutePort -%}
+      {%- import "util-server-records" for BackendRequest -%}
       {%%
+        // Reason and Message are empty if the Service can be used. Otherwise Name is a backend that answers 503.
         type ServiceBackend struct { Name, Reason, Message string }
 
         // Requests a backend from a routes-* snippet. Routes with equal options share it. backends-500-services
@@ -150,6 +75,7 @@ templateSnippets:
           if resolved.Reason != "" {
             return ServiceBackend{"service_unavailable", resolved.Reason, resolved.Message}
           }
+          // Empty options must not change the backend's name. The hooks see `resolved`, and change `used`.
           used := map[string]any{}
           for key, value := range options {
             if value {
@@ -167,7 +93,7 @@ templateSnippets:
           } else if used {
             name += "_" + sha256(toJSON(used))[:16]
           }
-          request := map[string]any{"name": name, "port": port, "options": used}
+          request := BackendRequest{name: name, port: port, options: used}
           shared.Publish("backends/" + namespace + "/" + service, name, request)
           return ServiceBackend{Name: name}
         }

@@ -1,3 +1,4 @@
+# The resources that the kubernetes-backends library watches, and its general settings.
 watchedResources:
   services:
     apiVersion: v1
@@ -18,6 +19,7 @@ templatingSettings:
     externalName: {enabled: true, allowLoopback: false}
     # ADDRESS:PORT of the DNS servers for those names. The default is the pod's /etc/resolv.conf.
     nameservers: []
+    # Lets the check of users' snippets find a misspelled backend option.
     argumentRules:
       use-service:
         call: UseService

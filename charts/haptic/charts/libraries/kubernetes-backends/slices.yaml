@@ -1,13 +1,15 @@
-# The servers of a large Service, put together from one result for each EndpointSlice.
+# Puts the servers of a large Service together from one cached result for each EndpointSlice, so that a changed pod
+# costs only the work for its own slice.
 requires: [services, endpointSlices]
 templateSnippets:
-  # Returns the `servers` of one slice, with their `names` and `text`, provided that the Service has a ready endpoint.
+  # Returns the SliceServers of one slice. They are right only if the Service has a ready endpoint in some slice.
   slice-servers:
     incremental: {mode: function}
     template: |
       {%- import "util-backend" for ServerLine -%}
       {%- import "util-backend-servers" for ServerRecords -%}
       {%- import "util-endpoints" for AddEndpoints, Endpoint, Ready -%}
+      {%- import "util-server-records" for SliceServers -%}
       {%%-
         endpoints, hasReady := map[string]Endpoint{}, false
         AddEndpoints(endpoints, resources.endpointSlices.GetByName(props.namespace, props.name), toint(props.port))
@@ -16,43 +18,59 @@ templateSnippets:
         }
         servers := ServerRecords(endpoints, Ready, props.flags, props.options)
         text := join(servers | map(server => ServerLine(server)), "\n    ")
-        shared.Return(map[string]any{"servers": servers, "names": keys(endpoints), "text": text, "hasReady": hasReady})
+        shared.Return(SliceServers{servers: servers, names: keys(endpoints), text: text, hasReady: hasReady})
       -%%}
 
-  # Sets `sliced.servers` and `sliced.lines` for `port`. It leaves to BackendServers what takes a view of all slices: a
-  # pod that is in two of them, and a Service without a ready endpoint in its first address family.
-  # Inherits: name, namespace, options, port, sliced
-  backend-servers-by-slice:
+  util-servers-by-slice:
     template: |
       {%- import "util-backend-servers" for ServerFlags -%}
       {%- import "util-endpoints" for PortOf -%}
-      {%%-
-        const minEndpoints = 100
-        family := append(toStringSlice(port.Service.spec.ipFamilies), "IPv4")[0]
-        slices := resources.endpointSlices.Fetch(namespace, name) |
-          filter(slice => dig_string(slice, "IPv4", "addressType") == family)
-        count := 0
-        for _, slice := range slices {
-          count += len(toSlice(slice.endpoints))
+      {%- import "util-route-records" for BackendSpec -%}
+      {%- import "util-server-records" for BackendServer, SliceServers -%}
+      {%- import "util-services" for ServicePort -%}
+      {%%
+        var isLarge = func(slices []resources.endpointSlices.T) bool {
+          count := 0
+          for slice in slices {
+            count += len(toSlice(slice.endpoints))
+          }
+          return count > 100
         }
-        if count <= minEndpoints or options.clusterIP or dig(port.Service, "spec", "type") == "ExternalName" {
-          return
-        }
-        used := map[string]any{"serverCookies": options.serverCookies, "keepTerminating": options.keepTerminating}
-        used["body"] = options.body
-        common := map[string]any{"namespace": namespace, "flags": ServerFlags(port, options), "options": used}
-        all, names, lines, hasReady := []any{}, []any{}, []string{}, false
-        for _, slice := range slices {
-          if number := PortOf(slice, port); number > 0 and number < 65536 {
-            common["name"], common["port"] = slice.metadata.name, number
-            part := shared.Call("slice-servers", common)
+
+        // Returns the servers and their text. It returns nil for what takes a view of all slices, and so is left to
+        // BackendServers: a pod that is in two of them, or no ready endpoint in the Service's first address family.
+        var ServersBySlice = func(
+          service resources.services.T, port ServicePort, options BackendSpec,
+        ) ([]BackendServer, []string) {
+          family := append(toStringSlice(port.Service.spec.ipFamilies), "IPv4")[0]
+          slices := resources.endpointSlices.Fetch(service.metadata.namespace, service.metadata.name) |
+            filter(slice => dig_string(slice, "IPv4", "addressType") == family)
+          if not isLarge(slices) or options.clusterIP or dig(port.Service, "spec", "type") == "ExternalName" {
+            return nil, nil
+          }
+          props := map[string]any{"namespace": service.metadata.namespace, "flags": ServerFlags(port, options)}
+          // Only what ServerRecords reads, so that backends share the results.
+          props["options"] = BackendSpec{
+            serverCookies: options.serverCookies, keepTerminating: options.keepTerminating, body: options.body,
+          }
+          servers, names, lines, hasReady := []BackendServer{}, []string{}, []string{}, false
+          for slice in slices {
+            number := PortOf(slice, port)
+            if number <= 0 or number > 65535 {
+              continue
+            }
+            props["name"], props["port"] = slice.metadata.name, number
+            var part SliceServers = shared.Call("slice-servers", props)
             if part.servers {
-              all, names = append(all, toSlice(part.servers)...), append(names, toSlice(part.names)...)
-              lines, hasReady = append(lines, part.text), hasReady or part.hasReady
+              servers = append(servers, part.servers...)
+              names = append(names, part.names...)
+              lines = append(lines, part.text)
+              hasReady = hasReady or part.hasReady
             }
           }
+          if not hasReady or len(unique(names)) < len(names) {
+            return nil, nil
+          }
+          return servers, lines
         }
-        if hasReady and len(unique(names)) == len(names) {
-          sliced["servers"], sliced["lines"] = all, lines
-        }
-      -%%}
+      %%}

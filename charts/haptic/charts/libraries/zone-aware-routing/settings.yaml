@@ -1,3 +1,4 @@
+# The resources that zone-aware routing watches, and its settings. weights.yaml describes how it works.
 watchedResources:
   # As in kubernetes-backends, but with the hints.
   endpointSlices:

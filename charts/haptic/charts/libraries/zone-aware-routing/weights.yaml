@@ -1,3 +1,4 @@
+# Makes each HAProxy pod prefer the servers on its own node or in its own zone.
 # All HAProxy pods get the same files. zone-weights.lua reads these maps and raises the weight of the servers that are
 # local to its pod.
 #
@@ -34,7 +35,7 @@ maps:
       {{ incremental_ranked_text_fragment("routes", "haptic-node-zones.map") }}
 
 templateSnippets:
-  # Before Kubernetes 1.35, a pod can learn only the name of its node.
+  # Publishes the zone of each node. Before Kubernetes 1.35, a pod can learn only the name of its node.
   routes-050-node-zones:
     requires: [nodes]
     incremental: {source: nodes, group: routes, effects: [publishValue]}

@@ -1,8 +1,10 @@
+# Lets the shared cache work together with custom error pages.
 # A route with error pages takes that hop first (base/route/error-hop.yaml), and reaches the cache from its inner end.
 templateSnippets:
   hop-variables-600-cache:
     template: "{% if extraContext.sharedCache.enabled %}cache_key cache_url cache_settings{% end %}"
 
+  # Variables do not travel back through the hop, so a header carries the cache's result, as RESULT|DEGRADED.
   error-hop-frontend-600-cache:
     template: |
       {% if extraContext.sharedCache.enabled %}

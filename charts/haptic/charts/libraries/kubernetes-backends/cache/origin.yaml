@@ -17,12 +17,13 @@ templateSnippets:
           .endif
 
   # Varnish fails on interim responses, which HTTP rules cannot remove. So a TCP proxy comes first.
-  # Inherits: forwardToBackend
-  cache-origin:
+  # `forwardToBackend` has the rules that send a request on to its route's backend.
+  util-cache-origin:
     template: |
       {% import "util-bind" for Bind %}
       {% import "util-buffers" for BufferSize %}
       {% import "util-internal-socket" for InternalSocket %}
+      {% macro CacheOrigin(forwardToBackend string) %}
       frontend cache-origin from haptic-tcp
           {{ Bind(toint(extraContext.sharedCache.originPort)) }}
           tcp-request content set-log-level silent
@@ -68,3 +69,4 @@ templateSnippets:
           http-after-response set-header x-haptic-cache-private 1 if { var(txn.uncacheable) -m found }
           # Varnish would keep its connections to a draining pod.
           http-after-response set-header Connection close if { var(proc.haptic.draining) -m bool }
+      {% end %}

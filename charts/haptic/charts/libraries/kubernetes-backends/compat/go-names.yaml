@@ -1,3 +1,4 @@
+# Lets snippets that were written for Go HAPTIC keep their resource name and their call of BackendServers.
 templatingSettings:
   extraContext:
     renamedResources:
