@@ -1,5 +1,6 @@
-# Implements extraContext.reserveHosts for Ingresses.
+# With extraContext.reserveHosts, a host belongs to the namespace of the oldest Ingress that names it.
 templateSnippets:
+  # Asks for a reservation of each host in spec.tls and spec.rules.
   route-inputs-510-ingress-reservations:
     requires: [ingresses, ingressClasses]
     incremental:
@@ -9,25 +10,30 @@ templateSnippets:
       runsWhenRejected: true
     template: |
       {%- import "util-ingress-class" for IsOurs -%}
+      {%- import "util-ingress-records" for IngressObject -%}
       {%- import "util-names" for AgeRank -%}
       {%- import "util-reserve-hosts" for HostClaim, ReserveHosts -%}
       {%%-
-        var ingress any = item
-        if IsOurs(ingress) {
-          hosts := toSlice(ingress.spec.tls) | flat_map(entry => toSlice(entry.hosts))
-          claims, age := []HostClaim{}, AgeRank(ingress)
-          for host in append(hosts, map_extract(toSlice(ingress.spec.rules), "host")...) {
-            claims = append(claims, HostClaim{scope: "ingress", host: tostring(host), age: age, isShared: true})
-          }
-          ReserveHosts(ingress.metadata.namespace, claims)
+        var ingress IngressObject = item
+        if not IsOurs(ingress) {
+          return
         }
+        tlsHosts := ingress.spec.tls | flat_map(entry => toSlice(entry.hosts))
+        ruleHosts := map_extract(toSlice(ingress.spec.rules), "host")
+        claims, age := []HostClaim{}, AgeRank(ingress)
+        for host in append(tlsHosts, ruleHosts...) {
+          claims = append(claims, HostClaim{scope: "ingress", host: tostring(host), age: age, isShared: true})
+        }
+        ReserveHosts(ingress.metadata.namespace, claims)
       -%%}
 
   ingress-reservations:
     template: |
       {%- import "util-host-reservation" for IsReservedForOthers -%}
       {%%
+        // Whether the host belongs to others. If so, the Ingress gets an Event, or the webhook denies it.
         var IsReserved = func(ingress resources.ingresses.T, host string) bool {
+          // A hook decides by setting verdict.isReserved.
           verdict := map[string]any{}
           _ = render_glob "ingress-reserved-*" inherit_context
           if not isNil(verdict.isReserved) {

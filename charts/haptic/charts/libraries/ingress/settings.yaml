@@ -1,3 +1,4 @@
+# The resources that the ingress library watches, and its general settings.
 watchedResources:
   ingresses:
     apiVersion: networking.k8s.io/v1

@@ -1,31 +1,31 @@
+# Writes the load balancer's addresses into the status of each Ingress.
 templatingSettings:
   extraContext:
     # How long Ingresses keep their address after the load balancer has lost it. DNS records follow this status.
     addressGracePeriod: 5m
-    # Deny an Ingress at admission if an older one has the same host and path.
-    denyDuplicateIngresses: false
 
 templateSnippets:
-  # Ingresses depend on the published addresses only, not on the rest of the Service.
+  # Publishes the addresses of the load balancer Service, so that Ingresses do not depend on the rest of it.
   route-inputs-500-ingress-addresses:
     requires: [loadBalancerServices]
     incremental: {source: loadBalancerServices, group: route-inputs, effects: [publishValue]}
     template: |
       {%%-
-        wanted := not extraContext.publishService or item.metadata.name == extraContext.publishService
-        if wanted and item.metadata.namespace == extraContext.controllerNamespace {
-          addresses := []string{}
-          for _, each := range item.status.loadBalancer.ingress {
-            addresses = append(addresses, tostring(each.ip), tostring(each.hostname))
-          }
-          addresses = append(addresses, toStringSlice(item.spec.externalIPs)...)
-          if not addresses and dig_string(item, "", "spec", "type") != "LoadBalancer" {
-            addresses = append(toStringSlice(item.spec.clusterIPs), tostring(item.spec.clusterIP))
-          }
-          for _, address := range addresses {
-            if address != "" and address != "None" {
-              shared.Publish("ingress-addresses", address, address)
-            }
+        isNamed := not extraContext.publishService or item.metadata.name == extraContext.publishService
+        if not isNamed or item.metadata.namespace != extraContext.controllerNamespace {
+          return
+        }
+        addresses := []string{}
+        for entry in item.status.loadBalancer.ingress {
+          addresses = append(addresses, tostring(entry.ip), tostring(entry.hostname))
+        }
+        addresses = append(addresses, toStringSlice(item.spec.externalIPs)...)
+        if not addresses and dig_string(item, "", "spec", "type") != "LoadBalancer" {
+          addresses = append(toStringSlice(item.spec.clusterIPs), tostring(item.spec.clusterIP))
+        }
+        for address in addresses {
+          if address != "" and address != "None" {
+            shared.Publish("ingress-addresses", address, address)
           }
         }
       -%%}
@@ -33,6 +33,7 @@ templateSnippets:
   util-ingress-addresses:
     template: |
       {%%
+        // The configured addresses, or else those of the nodes or the load balancer, or else the fallback.
         var IngressAddresses = func() []any {
           addresses := toSlice(extraContext.statusAddresses)
           if not addresses and templateSnippets contains "routes-050-node-addresses" {
@@ -47,70 +48,7 @@ templateSnippets:
         }
       %%}
 
-  ingress-conflicts:
-    template: |
-      {%- import "util-host-tls" -%}
-      {%- import "util-host-tls-cells" for SelectHostTLS -%}
-      {%- import "util-ingress-certificate-cell" for CertificateCell -%}
-      {%- import "util-route" for HidesUnguarded, ReadRoute -%}
-      {%%
-        // What the decision for a name lacks of the Ingress's proposal, as a format for that name, or "".
-        var describeTLSConflict = func(ingress resources.ingresses.T, claim any, winner string) string {
-          linesOf := func(text string) string {
-            return join(sort_strings(split(regexp(`!\S+ `).ReplaceAll(text, ""), "\n")), "")
-          }
-          provider := SelectHostTLS(claim.key).certificates
-          kept := SettingsIn(winner)
-          switch {
-          case toStringSlice(claim.settings) | reject(each => kept contains each):
-            return "Another Ingress replaces the client CA, ciphers or protocols of %q. " +
-              "List this exact host in spec.tls, where the oldest Ingress wins."
-          case claim.settings or linesOf(winner) == linesOf(claim.line):
-            return ""
-          case provider.namespace == ingress.metadata.namespace and provider.name == ingress.metadata.name:
-            return "%q gets this certificate, but the client CA, ciphers and protocols of another Ingress."
-          case SettingsIn(claim.line) | reject(each => kept contains each):
-            return "An older TLS entry provides the certificate for %q, without your client CA, ciphers or " +
-              "protocols. Remove one of the two."
-          case hasPrefix(claim.key, "*") and provider.namespace != ingress.metadata.namespace:
-            return "An older TLS entry already provides the certificate for %q. " +
-              "Your hosts get this one if that one has expired or does not cover them."
-          }
-          return "An older TLS entry already provides the certificate for %q. Remove one of the two."
-        }
-
-        var ReportConflict = func(ingress resources.ingresses.T, claim any, winner string) {
-          if claim.cell == CertificateCell() {
-            if message := describeTLSConflict(ingress, claim, winner); message != "" {
-              recordEvent(ingress, "CertificateConflict", sprintf(message, claim.key))
-            }
-            return
-          }
-          owner := "Another route"
-          if route := ReadRoute(winner); route.Kind != "" {
-            // A default backend is expected to yield to a rule.
-            if ReadRoute(claim.line).Suffix == "default" and route.Suffix != "default" {
-              return
-            }
-            // A dry run must not reveal the objects of other namespaces.
-            if renderMode != "admission" or route.Namespace == ingress.metadata.namespace {
-              owner = "The " + route.Kind + " " + route.Namespace + "/" + route.Name
-            }
-          }
-          message := "%s already serves %s, and the oldest rule wins. Remove one of the two."
-          isDuplicate := ReadRoute(winner).Kind == "ingress" and ReadRoute(claim.line).Suffix != "default"
-          if isDuplicate and extraContext.denyDuplicateIngresses and renderSubject.mode == "admission" {
-            fail(sprintf(message, owner, toJSON(claim.key)))
-          }
-          recordEvent(ingress, "RouteConflict", sprintf(message, owner, toJSON(claim.key)))
-          if renderMode != "admission" and HidesUnguarded(winner, claim.line) {
-            message = "%s has no access check here, unlike in the older route. " +
-              "A restore can reverse their order. Remove one."
-            recordEvent(ingress, "UnguardedRouteHidden", sprintf(message, toJSON(claim.key)))
-          }
-        }
-      %%}
-
+  # Runs once all routes are known. It reports what the Ingress has lost to others, and sets its address.
   status-patches-500-ingress:
     requires: [ingresses]
     incremental:
@@ -120,22 +58,29 @@ templateSnippets:
       effects: [publishValue, recordEvent, statusPatch]
     template: |
       {%- import "ingress-conflicts" for ReportConflict -%}
+      {%- import "util-entry-claim" for EntryClaim -%}
       {%- import "util-handshake-sources" for PublishHandshakeSources -%}
+      {%- import "util-host-tls" for HostTLS -%}
       {%- import "util-host-tls-cells" for SelectHostTLS -%}
       {%- import "util-ingress-addresses" for IngressAddresses -%}
       {%- import "util-names" for IsIP -%}
+      {%- import "util-route-claim" for RequestClaim -%}
       {%- import "util-route-owner" for OwnerID -%}
       {%- import "util-takeovers" for CheckClaims -%}
       {%%-
-        claims, served := shared.Select("routes", "ingress-claims", item.metadata.namespace + "/" + item.metadata.name)
-        if not served {
+        id := item.metadata.namespace + "/" + item.metadata.name
+        published, isServed := shared.Select("routes", "ingress-claims", id)
+        if not isServed {
           return
         }
-        for _, claim := range claims {
+        var claims []EntryClaim = published
+        for claim in claims {
           if winner, _ := shared.Select("routes", claim.cell, claim.key); winner != claim.line {
             ReportConflict(item, claim, winner)
           }
         }
+
+        // The webhook compares these values to find takeovers.
         for claim in CheckClaims(item) | filter(each => each.host) | unique_by("host") {
           PublishHandshakeSources(claim)
         }
@@ -147,7 +92,7 @@ templateSnippets:
         }
 
         entries := []any{}
-        for _, address := range IngressAddresses() {
+        for address in IngressAddresses() {
           if IsIP(address) {
             entries = append(entries, map[string]any{"ip": address})
           } else {

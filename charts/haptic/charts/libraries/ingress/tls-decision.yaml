@@ -20,15 +20,19 @@ templateSnippets:
       {%%
         // The Secrets that an Ingress offers for a name.
         type CertificateOffer record {
-          // listed, covering or valid; a proposal also has wildcard and default.
+          // `source` says why the Secrets are offered: spec.tls names the host ("listed"), a certificate covers it
+          // ("covering"), or they replace rejected ones ("valid"). A proposal also has "wildcard" and "default".
+          // `namespace`, `name` and `age` are those of the Ingress.
           source, namespace, name, age string
           secrets []string
-          // Clients accept all that would be served. lacksECDSA: they accept some, but no ECDSA certificate.
+          // isValid: clients accept all that would be served. lacksECDSA: they accept some, but no ECDSA certificate.
           isValid, lacksECDSA bool
         }
 
         // `namespace` and `name` are those of an Ingress. `value` has the Secrets, or the crt-list options.
         type TLSChoice record { source, namespace, name, uid, value string; lacksECDSA bool }
+
+        // The decision for a name.
         type HostTLS record { certificates, settings, passthrough TLSChoice }
 
         // The client CA, ciphers and protocols in crt-list lines, each with its keyword.
@@ -39,32 +43,40 @@ templateSnippets:
         // The better offer wins, then an Ingress that adds its settings to it, then the older one. A listed name starts
         // with the age, so that users' ServeCertificate calls can compete with it.
         var Precedence = func(offer CertificateOffer, addsSettings bool, age string) string {
-          sources := map[string]string{"listed": "", "covering": "~", "wildcard": "~a", "default": "~b"}
-          return join([]string{sources[offer.source] + offer.age, tostring(not addsSettings), age}, " ")
+          rankPrefixes := map[string]string{"listed": "", "covering": "~", "wildcard": "~a", "default": "~b"}
+          return join([]string{rankPrefixes[offer.source] + offer.age, tostring(not addsSettings), age}, " ")
         }
       %%}
 
   util-host-tls-cells:
     template: |
+      {%- import "util-certificate-records" -%}
       {%- import "util-certificates" for Certificate -%}
       {%- import "util-host-tls" -%}
+      {%- import "util-ingress-records" for IngressObject -%}
       {%- import "util-route" for ReadRoute -%}
       {%%
-        var ChoiceOf = func(ingress any, source string, value string) TLSChoice {
-          meta := ingress.metadata
-          return TLSChoice{source: source, namespace: meta.namespace, name: meta.name, value: value}
+        var ChoiceOf = func(ingress IngressObject, source string, value string) TLSChoice {
+          metadata := ingress.metadata
+          return TLSChoice{source: source, namespace: metadata.namespace, name: metadata.name, value: value}
         }
 
+        // Such as "shop/rsa+shop/ecdsa".
         var SecretsOf = func(certificates []Certificate) string {
-          return certificates | map(c => c.Secret.metadata.namespace + "/" + c.Secret.metadata.name) | join("+")
+          secrets := certificates | map(each => each.Secret.metadata)
+          return secrets | map(secret => secret.namespace + "/" + secret.name) | join("+")
         }
 
-        // haptic explain reads the map entry. A host that has only its own listed certificate needs none.
+        var describe = func(choice TLSChoice) string {
+          return choice.source + ";" + choice.namespace + "/" + choice.name
+        }
+
+        // Proposes the decision for a name, with a map entry for `haptic explain`. A host that has only its own listed
+        // certificate needs no entry.
         var ProposeTLS = func(host string, precedence string, certificates TLSChoice, settings TLSChoice) {
           shared.PublishRanked("host-tls", host, precedence, HostTLS{certificates: certificates, settings: settings})
           entry := ""
           if certificates.source != "listed" or settings.value != "" or hasPrefix(host, "*") {
-            describe := func(c TLSChoice) string { return c.source + ";" + c.namespace + "/" + c.name }
             entry = sprintf("tls/%s %s;%s", host, describe(certificates), certificates.value)
             if settings.value != "" {
               entry += ";" + describe(settings)
@@ -74,12 +86,14 @@ templateSnippets:
           shared.PublishRanked("annotation-data.map", "tls/" + host, precedence, entry)
         }
 
-        var ProposePassthrough = func(ingress any, host string, precedence string, isClosed bool) {
+        // A closed proposal passes nothing through, but still keeps the host from younger ones.
+        var ProposePassthrough = func(ingress IngressObject, host string, precedence string, isClosed bool) {
           choice, entry := ChoiceOf(ingress, "closed", ""), ""
           if not isClosed {
-            choice = merge(ChoiceOf(ingress, "annotation", ""), TLSChoice{uid: ingress.metadata.uid})
+            choice = ChoiceOf(ingress, "annotation", "")
+            choice.uid = ingress.metadata.uid
             if ingress.kind != "Ingress" {
-              choice = merge(choice, map[string]any{"apiVersion": ingress.apiVersion, "kind": ingress.kind})
+              choice = merge(choice, map[string]any{"apiVersion": dig(ingress, "apiVersion"), "kind": ingress.kind})
             }
             entry = sprintf("passthrough/%s %s/%s\n", host, choice.namespace, choice.name)
           }
@@ -99,63 +113,5 @@ templateSnippets:
             }
           }
           return decision
-        }
-      %%}
-
-  util-ingress-certificate-cell:
-    template: |
-      {%- import "util-aws-lc" for HostCiphersProblem -%}
-      {%- import "util-publish" for MapEntry -%}
-      {%- import "util-tls-wildcards" for IsInTLSSettings, WildcardOf -%}
-      {%%
-        // 16 characters: the TLS versions that the crt-list options restrict ("1.2", "1.3" or "all"), then their hash.
-        var ciphersID = func(options string) string {
-          versions := "all"
-          if regex_search(options, `^ciphers \S+$`) {
-            versions = "1.2"
-          } else if regex_search(options, `^ciphersuites \S+$`) {
-            versions = "1.3"
-          }
-          return versions + sha256(options)[:13]
-        }
-
-        // For ssl-check-ciphers. A host without ciphers needs an entry only to hide that of its wildcard.
-        var publishCiphers = func(ingress any, host string, lines string, rank string) {
-          if lines contains "[" {
-            const option = `\b(ciphers|ciphersuites|curves|ecdhe) [^\s\]]+`
-            if ciphers := regexp(option).FindAll(split(lines, "\n")[0], -1); ciphers {
-              // Another host may have the same suites, but admit older protocols too.
-              if lines contains "ciphersuites " and lines contains "ssl-min-ver TLSv1.3" {
-                ciphers = append(ciphers, "ssl-min-ver TLSv1.3")
-              }
-              shared.Publish("host-ciphers", "any", true)
-              MapEntry("annotation-data.map", "ciphers/" + host, ciphersID(join(ciphers, " ")), rank)
-              if capabilities.uses_aws_lc {
-                effect := " Until then, requests get 503 in the TLS versions that the ciphers are for."
-                recordEvent(ingress, "CiphersUnsupported", HostCiphersProblem + effect, "error")
-              }
-              return
-            }
-          }
-          if lines contains "[" or IsInTLSSettings(WildcardOf(host)) {
-            MapEntry("annotation-data.map", "ciphers/" + host, "default", rank)
-          }
-        }
-
-        // The shared-address library passes on the certificates of the hosts that no Gateway serves.
-        var CertificateCell = func() string {
-          if templateSnippets contains "ssl-certificates-500-shared-address" {
-            return "ingress-certificates"
-          }
-          return "certificates.list"
-        }
-
-        var ClaimCertificates = func(ingress any, host string, rank string, lines string) {
-          shared.PublishRanked(CertificateCell(), host, rank, lines)
-          publishCiphers(ingress, host, lines, rank)
-          if CertificateCell() != "certificates.list" {
-            cell := join_key("/", "certificate-hosts", ingress.kind, ingress.metadata.namespace, ingress.metadata.name)
-            shared.Publish(cell, host, host)
-          }
         }
       %%}

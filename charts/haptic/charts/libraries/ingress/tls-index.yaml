@@ -2,6 +2,7 @@
 templateSnippets:
   util-ingress-hosts:
     template: |
+      {%- import "util-ingress-records" for IngressObject -%}
       {%%
         type IngressHosts struct {
           // The distinct hosts of the rules in their order, without "".
@@ -16,10 +17,13 @@ templateSnippets:
 
         var indexes = map[string]*IngressHosts{}
 
-        var indexHosts = func(ingress any) *IngressHosts {
-          hosts, ofRules := &IngressHosts{ByWildcard: map[string]map[string]bool{}}, []string{}
-          hosts.HasRule, hosts.IsListed = map[string]bool{}, map[string]bool{}
-          for _, rule := range ingress.spec.rules {
+        var indexHosts = func(ingress IngressObject) *IngressHosts {
+          hosts := &IngressHosts{
+            HasRule: map[string]bool{}, IsListed: map[string]bool{}, ByWildcard: map[string]map[string]bool{},
+          }
+          // Appending to a field would copy the list each time.
+          ofRules := []string{}
+          for rule in ingress.spec.rules {
             host := tostring(rule.host)
             if host != "" and not hosts.HasRule[host] {
               ofRules = append(ofRules, host)
@@ -32,7 +36,7 @@ templateSnippets:
             hosts.HasRule[host] = true
           }
           hosts.OfRules = ofRules
-          for _, entry := range ingress.spec.tls {
+          for entry in ingress.spec.tls {
             if not entry.hosts {
               hosts.HostlessEntries++
             }
@@ -44,11 +48,11 @@ templateSnippets:
           return hosts
         }
 
-        var IngressID = func(ingress any) string {
-          return tostring(ingress.kind) + "/" + ingress.metadata.namespace + "/" + ingress.metadata.name
+        var IngressID = func(ingress IngressObject) string {
+          return ingress.kind + "/" + ingress.metadata.namespace + "/" + ingress.metadata.name
         }
 
-        var HostsOf = func(ingress any) *IngressHosts {
+        var HostsOf = func(ingress IngressObject) *IngressHosts {
           id := IngressID(ingress)
           if indexes not contains id {
             indexes[id] = indexHosts(ingress)
@@ -60,7 +64,7 @@ templateSnippets:
         // takes memory in HAProxy, and each entry without hosts is offered for all of them.
         const maxNames, maxOffers = 10000, 25000
 
-        var HasTooManyTLSNames = func(ingress any) bool {
+        var HasTooManyTLSNames = func(ingress IngressObject) bool {
           hosts := HostsOf(ingress)
           offers := hosts.ListedHosts + hosts.HostlessEntries * len(hosts.OfRules)
           return max(len(hosts.OfRules), len(hosts.IsListed)) > maxNames or offers > maxOffers
@@ -69,8 +73,10 @@ templateSnippets:
 
   util-covering-certificates:
     template: |
+      {%- import "util-certificate-records" -%}
       {%- import "util-certificates" for Certificate, CertificateNames -%}
       {%- import "util-ingress-hosts" for IngressID -%}
+      {%- import "util-ingress-records" for IngressObject -%}
       {%- import "util-listed-certificates" for ListedCertificates -%}
       {%%
         type certificateIndex struct {
@@ -81,17 +87,18 @@ templateSnippets:
 
         var indexes = map[string]*certificateIndex{}
 
-        var indexCertificates = func(ingress any) *certificateIndex {
+        var indexCertificates = func(ingress IngressObject) *certificateIndex {
           all, _ := ListedCertificates(ingress, false)
           byName, expiriesByKind := map[string][]int{}, map[string][]string{}
           for position, certificate := range all {
-            expiry := tostring(certificate.Info.notAfter)
+            expiry := certificate.Info.notAfter
             for name in CertificateNames(certificate) {
-              kind := sprintf("%v %s", certificate.Info.keyAlgorithm, name)
-              // Asking for the time makes the snippet run again at that time, so only a repeated name does.
+              kind := certificate.Info.keyAlgorithm + " " + name
               earlier := expiriesByKind[kind]
-              if not earlier or len(earlier) == 1 and timeHasPassed(earlier[0]) != timeHasPassed(expiry) {
-                expiriesByKind[kind], byName[name] = append(earlier, expiry), append(byName[name], position)
+              // timeHasPassed makes the snippet run again at that time, so only a repeated name calls it.
+              if not earlier or (len(earlier) == 1 and timeHasPassed(earlier[0]) != timeHasPassed(expiry)) {
+                expiriesByKind[kind] = append(earlier, expiry)
+                byName[name] = append(byName[name], position)
               }
             }
           }
@@ -100,7 +107,7 @@ templateSnippets:
 
         // The certificates of spec.tls that cover the host, in their order. It omits one that repeats the name and the
         // key algorithm of an earlier one, unless only one of the two has expired.
-        var CoveringCertificates = func(ingress any, host string) []Certificate {
+        var CoveringCertificates = func(ingress IngressObject, host string) []Certificate {
           id := IngressID(ingress)
           if indexes not contains id {
             indexes[id] = indexCertificates(ingress)

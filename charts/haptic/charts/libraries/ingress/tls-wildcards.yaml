@@ -9,31 +9,34 @@ templateSnippets:
       {%- import "util-certificates" for Certificate, Covers, LoadCertificate -%}
       {%- import "util-default-certificate" for LoadDefaultCertificate -%}
       {%- import "util-ingress-hosts" for HostsOf, IngressHosts -%}
+      {%- import "util-ingress-records" for IngressObject -%}
       {%%
+        // Turns "a.example.com" into "*.example.com".
         var WildcardOf = func(host string) string {
           return "*" + host[max(0, index(host, ".")):]
         }
 
         // The certificates of the oldest Ingress that lists the wildcard, which all hosts below it are served with.
         var WildcardCertificates = func(namespace string, wildcard string) []Certificate {
-          source, _ := shared.Select("route-inputs", "wildcard-certificates", wildcard)
-          if not source or extraContext.reserveHosts and source.namespace != namespace {
+          offer, _ := shared.Select("route-inputs", "wildcard-certificates", wildcard)
+          if not offer or (extraContext.reserveHosts and offer.namespace != namespace) {
             return nil
           }
-          certificates := toStringSlice(source.secrets) | map(name => LoadCertificate(source.namespace, name))
+          certificates := toStringSlice(offer.secrets) | map(name => LoadCertificate(offer.namespace, name))
           return certificates | filter(each => each.Reason == "")
         }
 
         // The default certificate, if it is valid for the host and no wildcard takes its place.
         var DefaultCertificates = func(host string) []Certificate {
           _, hasWildcard := shared.Select("route-inputs", "wildcard-certificates", WildcardOf(host))
-          standard := LoadDefaultCertificate()
-          if hasWildcard or standard.Reason != "" or not Covers(standard, host) {
+          certificate := LoadDefaultCertificate()
+          if hasWildcard or certificate.Reason != "" or not Covers(certificate, host) {
             return nil
           }
-          return []Certificate{standard}
+          return []Certificate{certificate}
         }
 
+        // Takes a key in one of the three forms above.
         var IsInTLSSettings = func(key string) bool {
           _, found := shared.Select("route-inputs", "tls-settings", key)
           return found
@@ -52,6 +55,7 @@ templateSnippets:
           return found
         }
 
+        // The same for one Ingress, whose settings are `s`.
         var OwnHandshakeOptions = func(s any) map[string]any {
           protocols := join(toStringSlice(s["tls-alpn"]), ",")
           return map[string]any{
@@ -61,14 +65,14 @@ templateSnippets:
           }
         }
 
-        // `s` holds an Ingress's settings.
+        // Whether an Ingress's settings need options in the crt-list.
         var HasTLSSettings = func(s any) bool {
           hasVersions := s.tlsMinVersion or s.tlsMaxVersion
           return s["auth-tls-secret"] or s["ssl-ciphers"] or s["ssl-ciphersuites"] or s["tls-alpn"] or hasVersions
         }
 
         // Whether an Ingress is for the whole wildcard, and not only for hosts that it names.
-        var IsForWildcard = func(ingress any, s any, wildcard string) bool {
+        var IsForWildcard = func(ingress IngressObject, s any, wildcard string) bool {
           hasRule := HostsOf(ingress).HasRule
           hasAlias := s["host-alias-regex"] or toStringSlice(s["host-alias"]) contains wildcard
           return not hasRule or hasRule[""] or hasRule[wildcard] or hasAlias
