@@ -12,8 +12,8 @@ import { basics, openIngress, SHOP, WILDCARD } from "./objects.ts";
 const copyOf = await snippetsOf("0.5.0");
 const COPIES = [
   ["ingress-certificates", "ingress-conflicts"],
-  ["ingress-publish-wildcards", "annotation-default-certificate", "status-patches-500-ingress"],
-  ["route-inputs-520-ingress-wildcards", "annotation-tls", "util-ingress-certificate-cell", "util-tls-wildcards"],
+  ["ingress-publish-wildcards", "status-patches-500-ingress"],
+  ["route-inputs-520-ingress-wildcards", "util-ingress-certificate-cell", "util-tls-wildcards"],
 ];
 const settings = native({ "auth-tls-secret": "ca", "ssl-ciphers": STRONG, "host-alias": "alias.corp.test" });
 const objects = [

@@ -176,7 +176,8 @@ test("a setting is also newer if it came after all that the replacement reads", 
 
 test("a copy closes routes only if it takes part in enforcing the guard", () => {
   const lists = ["sso-auth-allowed-emails", "sso-auth-allowed-domains", "sso-auth-claim-values"];
-  assert.equal(check(v3("route-sign-in")).closed, lists);
+  const [signIn] = Object.values(v3("route-sign-in"));
+  assert.equal(check({ "route-guard-auth-900-sign-in": signIn }).closed, lists);
   assert.equal(check(v3("route-policy-read-250-sign-in")).closed, []);
   assert.equal(check(v3("util-jwt-keys")).closed, ["jwt-providers"]);
 });

@@ -46,7 +46,7 @@ templateSnippets:
       -%%}
 
   # The annotation-auth-* snippets are the ways to authenticate that only annotations have.
-  # Inherits: a, path, route, routeGuard, s
+  # Inherits: a, path, route, routeContext, routeGuard, s
   annotation-policy-400-authorization:
     template: |
       {%- import "util-annotation-challenges" for ServesOnlyChallenges -%}

@@ -1,4 +1,5 @@
-# What a user's dialects and hooks may contain. docs/reference/configuration.md has the format.
+# Declares the fields that dialects, settings and features may have, so that a misspelled one fails when the
+# configuration loads. Each field has a sample of its type. docs/reference/configuration.md describes the format.
 templatingSettings:
   extraContext:
     renamedSettings:

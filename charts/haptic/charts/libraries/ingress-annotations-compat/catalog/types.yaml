@@ -1,5 +1,6 @@
-# A value must match the whole pattern. With a separator, each item must. values.yaml has the further checks and
-# conversions. In a policy, a type with members is an object.
+# The types of annotation values. A value must match the whole `pattern`; with a `separator`, each item must.
+# `expected` completes the error "Use …". In an HAProxyRoutePolicy, a type with `members` is an object.
+# ../values.yaml has the further checks and the conversions.
 templatingSettings:
   extraContext:
     annotationTypes:

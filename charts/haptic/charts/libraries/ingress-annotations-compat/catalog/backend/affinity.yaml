@@ -1,3 +1,4 @@
+# Session affinity: a cookie keeps each client on one pod.
 templatingSettings:
   extraContext:
     routeFeatures:
@@ -88,6 +89,7 @@ templateSnippets:
       {%- import "util-annotation-contexts" for BackendContext -%}
       {%- import "util-route-sessions" for Affinity, WithAffinity -%}
       {%%
+        // Adds the affinity cookie to an HTTP backend.
         var ApplyAffinity = func(context BackendContext) {
           s, backend := context.settings, context.backend
           if not s.affinity or backend.mode == "tcp" {
@@ -109,6 +111,7 @@ templateSnippets:
               affinity.Keywords = append(affinity.Keywords, keyword)
             }
           }
+          // The cookie's path defaults to the rule's, unless that has special characters.
           if affinity.Path == "" and regex_search(context.path.path, `^/[-.~\w/]+$`) {
             affinity.Path = trimSuffix(context.path.path, "/")
           }

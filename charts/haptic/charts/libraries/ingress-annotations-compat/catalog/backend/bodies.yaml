@@ -1,3 +1,4 @@
+# How bodies are transferred: response compression, request buffering and bandwidth limits.
 templatingSettings:
   extraContext:
     routeFeatures:
@@ -64,6 +65,31 @@ templateSnippets:
       {%- import "util-annotation-contexts" for AddLine, BackendContext -%}
       {%- import "util-compression" for CompressionLines -%}
       {%%
+        const textTypes = "text/html text/plain text/css text/javascript application/javascript" +
+          " application/json application/ld+json application/manifest+json application/problem+json" +
+          " text/xml application/xml application/atom+xml application/rss+xml application/xhtml+xml image/svg+xml"
+        const maxBytesPerSecond = 1 << 30
+
+        // The marker tells the libraries that the line is no access check.
+        var addFilterLine = func(context BackendContext, line string) {
+          AddLine(context.backend, "body", line + " # haptic:no-guard")
+        }
+
+        var addCompression = func(context BackendContext) {
+          s, types := context.settings, textTypes
+          if s["compress-types"] {
+            types = join(s["compress-types"], " ")
+          }
+          // Beside another filter, HAProxy needs this one to be declared.
+          if s["upload-bandwidth-limit"] or s["download-bandwidth-limit"] {
+            addFilterLine(context, "filter compression")
+          }
+          for line in CompressionLines(dig_string(s, "gzip", "compress-algorithm"), types) {
+            AddLine(context.backend, "body", line)
+          }
+        }
+
+        // Adds buffering, compression and bandwidth limits to an HTTP backend.
         var ApplyBodyOptions = func(context BackendContext) {
           s, backend := context.settings, context.backend
           if backend.mode == "tcp" {
@@ -72,29 +98,17 @@ templateSnippets:
           if s["request-buffering"] {
             backend.buffersRequests = true
           }
-          addFilter := func(line string) { AddLine(backend, "body", line + " # haptic:no-guard") }
           if s["compress-enable"] {
-            types := "text/html text/plain text/css text/javascript application/javascript" +
-              " application/json application/ld+json application/manifest+json application/problem+json" +
-              " text/xml application/xml application/atom+xml application/rss+xml application/xhtml+xml image/svg+xml"
-            if s["compress-types"] {
-              types = join(s["compress-types"], " ")
-            }
-            if s["upload-bandwidth-limit"] or s["download-bandwidth-limit"] {
-              addFilter("filter compression")
-            }
-            for line in CompressionLines(dig_string(s, "gzip", "compress-algorithm"), types) {
-              AddLine(backend, "body", line)
-            }
+            addCompression(context)
           }
-          if limit := toint(s["upload-bandwidth-limit"]); limit > 0 {
-            addFilter(sprintf("filter bwlim-in upload default-limit %d default-period 1s", min(limit, 1 << 30)))
-            addFilter("http-request set-bandwidth-limit upload")
+          if limit := min(toint(s["upload-bandwidth-limit"]), maxBytesPerSecond); limit > 0 {
+            addFilterLine(context, sprintf("filter bwlim-in upload default-limit %d default-period 1s", limit))
+            addFilterLine(context, "http-request set-bandwidth-limit upload")
           }
-          if limit := toint(s["download-bandwidth-limit"]); limit > 0 {
-            addFilter(sprintf("filter bwlim-out download default-limit %d default-period 1s", min(limit, 1 << 30)))
+          if limit := min(toint(s["download-bandwidth-limit"]), maxBytesPerSecond); limit > 0 {
+            addFilterLine(context, sprintf("filter bwlim-out download default-limit %d default-period 1s", limit))
             const throttle = "http-response set-bandwidth-limit download unless { res.hdr_val(content-length) le %d }"
-            addFilter(sprintf(throttle, toint(s["download-bandwidth-threshold"])))
+            addFilterLine(context, sprintf(throttle, toint(s["download-bandwidth-threshold"])))
           }
         }
       %%}

@@ -1,3 +1,4 @@
+# Active checks of pods: health checks, and agent checks, which ask a program for a pod's state and weight.
 templatingSettings:
   extraContext:
     routeFeatures:
@@ -96,6 +97,7 @@ templateSnippets:
       {%- import "util-escape" for Quote -%}
       {%- import "util-reach" for MayCheckAddress -%}
       {%%
+        // Whether the setting names an address that this namespace may not check, which also records an Event.
         // The pods may not answer a check that is meant for another address, so a refused one does not run at all.
         var isRefused = func(context BackendContext, setting string) bool {
           address := tostring(context.settings[setting])
@@ -112,41 +114,63 @@ templateSnippets:
           return true
         }
 
-        var ApplyHealthChecks = func(context BackendContext) {
-          s, backend := context.settings, context.backend
-          enable := func(keyword string, prefix string, keywords map[string]string) {
-            AddLine(backend, "flags", keyword)
-            for name, word := range keywords {
-              if s[prefix + name] {
-                AddLine(backend, "flags", word + " " + s[prefix + name])
-              }
+        // `keywords` maps settings to HAProxy's server keywords.
+        var addKeywords = func(context BackendContext, keywords map[string]string) {
+          for setting, keyword := range keywords {
+            if value := context.settings[setting]; value {
+              AddLine(context.backend, "flags", keyword + " " + value)
             }
           }
+        }
+
+        // `request` is "[METHOD ]PATH[ VERSION]".
+        var addHTTPCheck = func(context BackendContext, request string) {
+          backend := context.backend
+          AddLine(backend, "body", "option httpchk")
+          if context.settings["backend-verify"] and backend.mode != "tcp" {
+            // Without this rule, HAProxy 3.3 and newer send the check's Host as the SNI name and verify against it.
+            AddLine(backend, "body", "http-check connect default")
+          }
+          words := split(regexp(`^/`).ReplaceAll(request, "GET /"), " ")
+          method, path := words[0], words[1]
+          const send = "http-check send meth %s uri %s ver HTTP/1.1 hdr Host %s"
+          AddLine(backend, "body", sprintf(send, method, Quote(path), Quote(context.serviceName)))
+          if backend.mode == "tcp" {
+            AddLine(backend, "flags", "check-ssl verify none")
+          }
+        }
+
+        var addHealthCheck = func(context BackendContext) {
+          AddLine(context.backend, "flags", "check")
+          addKeywords(context, map[string]string{
+            "health-check-addr": "addr", "health-check-port": "port", "health-check-interval": "inter",
+            "health-check-rise": "rise", "health-check-fall": "fall",
+          })
+          if request := tostring(context.settings["health-check-uri"]); request != "" {
+            addHTTPCheck(context, request)
+          }
+        }
+
+        var addAgentCheck = func(context BackendContext) {
+          AddLine(context.backend, "flags", "agent-check")
+          addKeywords(context, map[string]string{
+            "agent-check-addr": "agent-addr", "agent-check-port": "agent-port", "agent-check-interval": "agent-inter",
+          })
+          if text := context.settings["agent-check-send"]; text {
+            // Each byte is written as \xNN, so the text cannot end the keyword.
+            digits := hex(replace(text, `\n`, "\n"))
+            AddLine(context.backend, "flags", "agent-send " + regexp(`..`).ReplaceAll(digits, `\x$0`))
+          }
+        }
+
+        // Adds the checks that the settings turn on.
+        var ApplyHealthChecks = func(context BackendContext) {
+          s := context.settings
           if s.check and not isRefused(context, "health-check-addr") {
-            enable("check", "health-check-", map[string]string{
-              "addr": "addr", "port": "port", "interval": "inter", "rise": "rise", "fall": "fall",
-            })
-            if request := tostring(s["health-check-uri"]); request != "" {
-              words := split(regexp(`^/`).ReplaceAll(request, "GET /"), " ")
-              AddLine(backend, "body", "option httpchk")
-              if s["backend-verify"] and backend.mode != "tcp" {
-                // Without this rule, HAProxy 3.3 and newer send the check's Host as the SNI name and verify against it.
-                AddLine(backend, "body", "http-check connect default")
-              }
-              const send = "http-check send meth %s uri %s ver HTTP/1.1 hdr Host %s"
-              AddLine(backend, "body", sprintf(send, words[0], Quote(words[1]), Quote(context.serviceName)))
-              if backend.mode == "tcp" {
-                AddLine(backend, "flags", "check-ssl verify none")
-              }
-            }
+            addHealthCheck(context)
           }
           if s["agent-check-port"] and not isRefused(context, "agent-check-addr") {
-            enable("agent-check", "agent-check-", map[string]string{
-              "addr": "agent-addr", "port": "agent-port", "interval": "agent-inter",
-            })
-            if text := s["agent-check-send"]; text {
-              AddLine(backend, "flags", "agent-send " + regexp(`..`).ReplaceAll(hex(replace(text, `\n`, "\n")), `\x$0`))
-            }
+            addAgentCheck(context)
           }
         }
       %%}

@@ -1,3 +1,4 @@
+# Load balancing: how a backend chooses a pod, and how many requests each pod gets at once.
 templatingSettings:
   extraContext:
     routeFeatures:
@@ -74,6 +75,7 @@ _policySchema:
   backend.standalone: {description: "Gives each rule a backend of its own, so that rules share no connection limit."}
 
 templateSnippets:
+  # Rejects a policy whose fields contradict each other.
   # Inherits: report, spec
   route-policy-check-600-load-balancing:
     template: |
@@ -96,14 +98,17 @@ templateSnippets:
     template: |
       {%- import "util-annotation-contexts" for AddLine, BackendContext -%}
       {%%
+        // Sets the backend's algorithm, and the limits and weights of its servers.
         var ApplyBalancing = func(context BackendContext) {
           s, backend := context.settings, context.backend
           balance := tostring(s["load-balance"])
           if s["consistent-hash-by"] {
             balance = "hash var(txn.hash_key)"
           }
-          if regex_search(balance, `^(hash|source|ur|hdr)`) {
+          const hashingAlgorithms = `^(hash|source|uri|url_param|hdr)`
+          if regex_search(balance, hashingAlgorithms) {
             backend.hashType = "consistent"
+            // A TCP backend cannot read the request.
             if backend.mode == "tcp" {
               balance = "source"
             }
@@ -114,7 +119,8 @@ templateSnippets:
           if s["maxconn-server"] {
             backend.maxconn = s["maxconn-server"]
           } else if s["pod-maxconn"] {
-            backend.maxconn = max(1, toint(s["pod-maxconn"]) / max(1, len(controller.haproxy_pods.List())))
+            proxyCount := max(1, len(controller.haproxy_pods.List()))
+            backend.maxconn = max(1, toint(s["pod-maxconn"]) / proxyCount)
           }
           if s["maxqueue-server"] {
             AddLine(backend, "flags", "maxqueue " + s["maxqueue-server"])
@@ -134,5 +140,28 @@ templateSnippets:
           if s["proxy-protocol"] {
             AddLine(backend, "flags", s["proxy-protocol"])
           }
+        }
+      %%}
+
+  util-hash-key-step:
+    template: |
+      {%- import "util-annotation-records" for Annotations -%}
+      {%- import "util-route-backends" for HashKeyStep -%}
+      {%%
+        // Returns the step that computes txn.hash_key from the value of consistent-hash-by.
+        var BuildHashKey = func(annotations Annotations, key string) string {
+          origin := annotations.sources["consistent-hash-by"]
+          shorthands := map[string]string{"source": "$remote_addr", "uri": "$uri"}
+          // To ingress-nginx, these words are constant text.
+          if shorthands contains key and origin.library != "nginx-ingress" {
+            return HashKeyStep(shorthands[key])
+          }
+          if key not contains "$" {
+            problem := ": the key has no variable, so one pod gets all requests. Use one such as $remote_addr."
+            // A policy's settings have the key of their section.
+            field := replace(origin.key, "loadBalancing", "hashKey")
+            recordEvent(annotations.object, "ConstantHashKey", field + problem)
+          }
+          return HashKeyStep(key)
         }
       %%}

@@ -1,3 +1,4 @@
+# How HAProxy talks to pods: HTTP/1.1 or HTTP/2, with or without TLS.
 templatingSettings:
   extraContext:
     routeFeatures:
@@ -96,90 +97,132 @@ _policySchema:
   backend.tls.versions: {description: "The lowest and highest version, such as TLSv1.2.", maxItems: 4}
 
 templateSnippets:
-  # Inherits: a, add, backendContext, s, serverOpts
+  # Inherits: backendContext, s
   annotation-backend-050-protocol:
     template: |
+      {%- import "util-protocol-options" for ApplyProtocol -%}
+      {%%-
+        if s["backend-protocol"] or s["backend-tls"] or s["websocket-protocol"] {
+          ApplyProtocol(backendContext)
+        }
+      -%%}
+
+  util-protocol-options:
+    template: |
+      {%- import "util-annotation-contexts" for AddLine, BackendContext -%}
       {%- import "util-annotation-references" for CAOptions -%}
-      {%- import "util-ca-bundle" for RegisterCABundle -%}
       {%- import "util-annotations" for Unresolved -%}
+      {%- import "util-ca-bundle" for RegisterCABundle -%}
       {%- import "util-certificates" for LoadCertificate -%}
       {%- import "util-serve-certificate" for RegisterCertificate -%}
       {%- import "util-tls-parameters" for ApplyTLSParameters -%}
-      {%%-
-        protocol := tostring(s["backend-protocol"])
-        if serverOpts.mode == "tcp" {
-          return
-        }
-        if s["websocket-protocol"] {
-          serverOpts["websocketProtocol"] = s["websocket-protocol"]
-        }
-        if not (s["backend-tls"] or hasSuffix(protocol, "-ssl")) {
-          if protocol != "" {
-            serverOpts["protocol"] = map[string]string{"h1": "http", "h2": "h2c"}[protocol]
+      {%%
+        // The server keywords that name the CA of the pods, or "" if they are not verified.
+        var caKeywords = func(context BackendContext) string {
+          s := context.settings
+          if context.annotations.usesSystemCAs {
+            return `ca-file "${SSL_CERT_DIR-@system-ca}"`
           }
-          return
+          if s["backend-verify"] {
+            return CAOptions(context.annotations, "backend-ca-secret", s["backend-ca-key"], RegisterCABundle)
+          }
+          return ""
         }
 
-        serverOpts["protocol"] = "http"
-        ca := ""
-        if a.usesSystemCAs {
-          ca = `ca-file "${SSL_CERT_DIR-@system-ca}"`
-        } else if s["backend-verify"] {
-          ca = CAOptions(a, "backend-ca-secret", s["backend-ca-key"], RegisterCABundle)
-        }
-        if ca == "" {
-          add("flags", "ssl verify none")
-        } else {
-          add("flags", "ssl verify required " + ca)
-        }
-        if hasPrefix(protocol, "h2") {
-          add("flags", "alpn h2")
-        }
-        if reference := s["backend-crt-secret"]; reference {
+        // `reference` is NAMESPACE/NAME of a TLS Secret.
+        var addClientCertificate = func(context BackendContext, reference string) {
           id := split(reference, "/")
-          if certificate := LoadCertificate(id[0], id[1]); certificate.Reason == "" {
-            add("flags", "crt " + RegisterCertificate(certificate, "client"))
+          certificate := LoadCertificate(id[0], id[1])
+          if certificate.Reason == "" {
+            AddLine(context.backend, "flags", "crt " + RegisterCertificate(certificate, "client"))
           } else {
-            Unresolved(a, "backend-crt-secret", certificate.Message)
+            Unresolved(context.annotations, "backend-crt-secret", certificate.Message)
           }
         }
 
-        switch name := tostring(s["backend-sni"]); name {
-        case "host":
-          add("flags", "sni var(txn.host)")
-        case "sni":
-          // After an internal hop, only the variable has the client's name.
-          add("profile", "http-request set-var(txn.client_sni,ifnotset) ssl_fc_sni # haptic:no-guard")
-          add("flags", "sni var(txn.client_sni)")
-        case "":
-          // HAProxy 3.3 and newer would send the client's Host and verify against it. An unset variable sends nothing.
-          if ca != "" {
-            add("flags", "sni var(txn.no_sni)")
+        // The names "host" and "sni" repeat the client's Host header and SNI name.
+        var addSNI = func(context BackendContext, name string, isVerified bool) {
+          backend := context.backend
+          switch name {
+          case "host":
+            AddLine(backend, "flags", "sni var(txn.host)")
+          case "sni":
+            // After an internal hop, only the variable has the client's name.
+            AddLine(backend, "profile", "http-request set-var(txn.client_sni,ifnotset) ssl_fc_sni # haptic:no-guard")
+            AddLine(backend, "flags", "sni var(txn.client_sni)")
+          case "":
+            // Since 3.3, HAProxy would send the client's Host and verify against it. An unset variable sends nothing.
+            if isVerified {
+              AddLine(backend, "flags", "sni var(txn.no_sni)")
+            }
+          default:
+            AddLine(backend, "flags", "sni str(" + name + ")")
           }
-        default:
-          add("flags", "sni str(" + name + ")")
         }
-        ApplyTLSParameters(backendContext)
-        // A check has no client whose name it could repeat.
-        if s.check and s["backend-verify-host"] and []string{"host", "sni"} contains tostring(s["backend-sni"]) {
-          add("flags", "check-sni " + s["backend-verify-host"])
+
+        // Encrypts the connections to pods.
+        var applyTLS = func(context BackendContext, usesHTTP2 bool) {
+          s, backend := context.settings, context.backend
+          // The flags below choose TLS and the HTTP version, so the backend's own protocol must add neither.
+          backend.protocol = "http"
+          ca := caKeywords(context)
+          if ca == "" {
+            AddLine(backend, "flags", "ssl verify none")
+          } else {
+            AddLine(backend, "flags", "ssl verify required " + ca)
+          }
+          if usesHTTP2 {
+            AddLine(backend, "flags", "alpn h2")
+          }
+          if s["backend-crt-secret"] {
+            addClientCertificate(context, s["backend-crt-secret"])
+          }
+          serverName := tostring(s["backend-sni"])
+          addSNI(context, serverName, ca != "")
+          ApplyTLSParameters(context)
+          // A health check has no client whose name it could repeat.
+          repeatsClient := serverName == "host" or serverName == "sni"
+          if s.check and s["backend-verify-host"] and repeatsClient {
+            AddLine(backend, "flags", "check-sni " + s["backend-verify-host"])
+          }
         }
-      -%%}
+
+        // Sets the protocol of an HTTP backend.
+        var ApplyProtocol = func(context BackendContext) {
+          s, backend := context.settings, context.backend
+          if backend.mode == "tcp" {
+            return
+          }
+          if s["websocket-protocol"] {
+            backend.websocketProtocol = s["websocket-protocol"]
+          }
+          protocol := tostring(s["backend-protocol"])
+          if s["backend-tls"] or hasSuffix(protocol, "-ssl") {
+            applyTLS(context, hasPrefix(protocol, "h2"))
+          } else if protocol != "" {
+            backend.protocol = map[string]string{"h1": "http", "h2": "h2c"}[protocol]
+          }
+        }
+      %%}
 
   util-tls-parameters:
     template: |
       {%- import "util-annotation-contexts" for AddLine, BackendContext -%}
       {%- import "util-cipher-lists" for TranslateTLS13Ciphers -%}
       {%%
+        // Sets the name to verify, and the ciphers and TLS versions that are offered to pods.
         var ApplyTLSParameters = func(context BackendContext) {
           s, backend := context.settings, context.backend
           parameters := []string{}
+          // HAProxy's keywords are these names without the hyphen.
           for name in []string{"verify-host", "ciphers", "ciphersuites"} {
             if value := s["backend-" + name]; value {
               parameters = append(parameters, replace(name, "-", "") + " " + value)
             }
           }
-          if versions := sort_strings(s["backend-ssl-protocols"]) | map(version => (version + ".0")[:7]); versions {
+          // HAProxy spells TLSv1 as TLSv1.0.
+          versions := sort_strings(s["backend-ssl-protocols"]) | map(version => (version + ".0")[:7])
+          if versions {
             parameters = append(parameters, "ssl-min-ver " + versions[0] + " ssl-max-ver " + versions[len(versions)-1])
           }
           for parameter in TranslateTLS13Ciphers(parameters) {

@@ -1,3 +1,4 @@
+# When HAProxy repeats a failed request, and whether it drops one whose client has left.
 templatingSettings:
   extraContext:
     routeFeatures:
@@ -41,19 +42,24 @@ templateSnippets:
   util-retry-options:
     template: |
       {%- import "util-annotation-contexts" for AddLine, BackendContext -%}
+      {%- import "util-route-records" for RetrySpec -%}
       {%%
+        // Overrides the parts of backend.retry that the settings name, and applies abort-on-close.
         var ApplyRetries = func(context BackendContext) {
           s, backend := context.settings, context.backend
-          retry, conditions := merge(map[string]any{}, backend.retry), toStringSlice(s["retry-on"])
+          isHTTP := backend.mode != "tcp"
+          var retry RetrySpec = merge(backend.retry, nil)
           if not isNil(s.retries) {
-            retry["attempts"] = toint(s.retries)
+            retry.attempts = toint(s.retries)
           }
-          if conditions contains "none" or conditions and backend.mode != "tcp" {
-            retry["conditions"] = conditions
+          conditions := toStringSlice(s["retry-on"])
+          if conditions contains "none" or (conditions and isHTTP) {
+            retry.conditions = conditions
           }
-          if methods := toStringSlice(s["retry-methods"]); methods and backend.mode != "tcp" {
+          if methods := toStringSlice(s["retry-methods"]); methods and isHTTP {
+            retry.methods = methods
             // HAProxy repeats only a request that it had whole before the first attempt.
-            retry["methods"], backend.buffersRequests = methods, fallback(s["request-buffering"], true)
+            backend.buffersRequests = fallback(s["request-buffering"], true)
           }
           if retry {
             backend.retry = retry

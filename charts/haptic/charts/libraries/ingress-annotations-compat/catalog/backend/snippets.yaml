@@ -1,3 +1,5 @@
+# Raw HAProxy directives from annotations. These settings exist only with extraContext.annotations.allowSnippets, and
+# HAProxy's own check validates them.
 templatingSettings:
   extraContext:
     routeFeatures:
@@ -28,28 +30,30 @@ templatingSettings:
         doc: Adds raw HAProxy directives to the global section. Needs `allowSnippets`.
 
 templateSnippets:
-  # These settings exist only with extraContext.annotations.allowSnippets. HAProxy's own check validates them.
-  # Inherits: add, s
+  # Adds each line to its section of haproxy.cfg.
+  # Inherits: s, serverOpts
   annotation-backend-900-snippets:
     template: |
+      {%- import "util-annotation-contexts" for AddLine -%}
       {%- import "util-annotations" for Rule -%}
       {%- import "util-dot-segments" for RejectDotSegments -%}
       {%%-
+        // A path such as /public/../admin must not get past a directive that tests the path.
         const readsPath = `\b(path|pathq|url|uri|base)(\b|_)`
         if regex_search(tostring(s["config-frontend"]), readsPath) {
           Rule("frontend", RejectDotSegments)
         }
         if regex_search(tostring(s["config-backend"]), readsPath) {
-          add("body", RejectDotSegments)
+          AddLine(serverOpts, "body", RejectDotSegments)
         }
-        for place in []string{"global", "defaults", "frontend"} {
-          if text := s["config-" + place]; text {
-            Rule(place, split(text, "\n")...)
+        for section in []string{"global", "defaults", "frontend"} {
+          if directives := s["config-" + section]; directives {
+            Rule(section, split(directives, "\n")...)
           }
         }
-        if text := s["config-backend"]; text {
-          for line in split(text, "\n") {
-            add("body", strip(line))
+        if directives := s["config-backend"]; directives {
+          for line in split(directives, "\n") {
+            AddLine(serverOpts, "body", strip(line))
           }
         }
       -%%}

@@ -1,4 +1,5 @@
-# A TLSRoute or TCPRoute takes each setting tcp-NAME as NAME, so the snippets of HTTP backends apply it.
+# The backend settings of TCPRoutes and TLSRoutes. They need no code of their own: such a route takes each setting
+# tcp-NAME as NAME, so the other files of this folder apply it.
 templatingSettings:
   extraContext:
     routeFeatures:

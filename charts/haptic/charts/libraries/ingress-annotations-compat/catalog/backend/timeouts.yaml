@@ -1,3 +1,4 @@
+# The timeouts of a backend. Each setting timeout-NAME becomes HAProxy's `timeout NAME`.
 templatingSettings:
   extraContext:
     routeFeatures:
@@ -70,13 +71,16 @@ templateSnippets:
     template: |
       {%- import "util-annotation-contexts" for BackendContext -%}
       {%%
+        // Sets the timeouts, and decides whether the object gets a backend of its own.
         var ApplyTimeouts = func(context BackendContext) {
           s, backend := context.settings, context.backend
           for name in split("connect client server server-fin queue tunnel check http-request keep-alive", " ") {
-            if time := s["timeout-" + name]; time {
-              backend.settings["timeout " + replace(name, "keep", "http-keep")] = tostring(time) + "ms"
+            if milliseconds := s["timeout-" + name]; milliseconds {
+              keyword := replace(name, "keep-alive", "http-keep-alive")
+              backend.settings["timeout " + keyword] = tostring(milliseconds) + "ms"
             }
           }
+          // A backend with an owner is not shared, and keeps its name when its timeouts change.
           if backend.settings or s["standalone-backend"] {
             backend.owner = context.ingress.metadata.name
           }

@@ -1,3 +1,5 @@
+# Admits or rejects clients by their address. The allow list is applied in ../../guards.yaml, because with
+# `satisfy: any` it is an alternative to authentication.
 templatingSettings:
   extraContext:
     routeFeatures:
@@ -62,6 +64,7 @@ _policySchema:
     description: "Whether this policy's allow list and methods must all pass, which is the default, or just one."
 
 templateSnippets:
+  # Prints the steps that find the client's address, and that reject the denied ones.
   # Inherits: guard, s
   route-guard-request-100-deny-list:
     template: |
@@ -76,6 +79,7 @@ templateSnippets:
         }
       -%%}
 
+  # Prints the step of each named list. The library client-lists provides it in a hook, which sees the list's `name`.
   # Inherits: guard, s
   route-guard-request-110-client-lists:
     template: |
@@ -91,6 +95,7 @@ templateSnippets:
         }
       -%%}
 
+  # Rejects a policy that has its lists in two places.
   # Inherits: report, spec
   route-policy-check-100-address-lists:
     template: |

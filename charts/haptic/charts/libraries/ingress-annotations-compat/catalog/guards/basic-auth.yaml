@@ -1,3 +1,4 @@
+# Basic authentication: checks a user name and password against a Secret, which password-lists.yaml reads.
 templatingSettings:
   extraContext:
     routeFeatures:
@@ -43,97 +44,62 @@ _policySchema:
   authentication.basic.format: {description: auth-map reads one entry for each user instead of an htpasswd file.}
 
 templateSnippets:
-  # Publishes the users of the Secret `secret`. With `isMap`, each of its keys is a user.
-  route-data-100-passwords:
-    incremental: {mode: function, group: route-data, effects: [publishValue]}
-    template: |
-      {%- import "util-password-hashes" for ReadHtpasswd -%}
-      {%- import "util-read-secret" for ReadSecret -%}
-      {%- import "util-route-credentials" for PublishPasswords -%}
-      {%%-
-        data, users, origin := ReadSecret(props.secret), map[string]string{}, "Secret " + props.secret
-        if props.isMap {
-          origin += " (one key per user)"
-          for user, hash := range data {
-            users[user] = strip(hash)
-          }
-        } else {
-          // A line is USER:HASH[:COMMENT] or USER::PASSWORD.
-          for user, entry := range ReadHtpasswd(data["auth"]) {
-            if hasPrefix(entry, ":") {
-              users[user] = strip("{PLAIN}" + entry[1:])
-            } else {
-              users[user] = strip(split(entry, ":")[0])
-            }
-          }
-        }
-        shared.Return(merge(PublishPasswords(origin, "", users), map[string]any{"source": origin, "users": len(users)}))
-      -%%}
-
-  # The part that routes need. It does not change with the users.
-  route-data-110-password-summary:
-    incremental: {mode: function}
-    template: |
-      {%%-
-        list := shared.Call("route-data-100-passwords", props)
-        shared.Return(map[string]any{
-          "id": list.id, "source": list.source, "isEmpty": not list.usable, "excess": list.excess,
-          "unsupported": toint(list.users) - toint(list.usable), "needsCrypt": len(list.hashes) > 0,
-        })
-      -%%}
-
-  # User names are part of the Secret, so an Event has their line numbers.
-  route-data-120-password-lines:
-    incremental: {mode: function}
-    template: |
-      {%- import "util-read-secret" for ReadSecret -%}
-      {%%-
-        lineOf := map[string]int{}
-        for i, line := range split(ReadSecret(props.secret)["auth"], "\n") {
-          lineOf[line[:max(0, index(line, ":"))]] = i + 1
-        }
-        lines := sort_ints(toSlice(toStringSlice(props.users) | map(user => lineOf[user])))
-        text := join(lines[:min(len(lines), 80)] | map(line => tostring(line)), ", ")
-        if len(lines) > 80 {
-          text += sprintf(" and %d more", len(lines) - 80)
-        }
-        shared.Return("Rejected lines: " + text + ".")
-      -%%}
-
+  # Prints the step that asks for a password.
   # Inherits: guard, s
   route-guard-auth-100-basic:
     template: |
-      {%- import "util-annotation-references" for UnusableSecret -%}
-      {%- import "util-annotations" for Once, Unresolved -%}
-      {%- import "util-route-credentials" for BasicAuthStep, CredentialList, RequestUserlist -%}
-      {%- import "util-route-owner" for OwnerID -%}
+      {%- import "util-annotations" for Once -%}
+      {%- import "util-basic-auth-users" for UsePasswords -%}
+      {%- import "util-password-secrets" for PasswordSecret -%}
+      {%- import "util-route-credentials" for BasicAuthStep -%}
       {%%-
         if not s["auth-secret"] {
           return
         }
-        a := guard.Context
-        list := Once(a, "auth-secret", func() string {
-          reference := map[string]any{"secret": s["auth-secret"], "isMap": s["auth-secret-type"] == "auth-map"}
-          users := shared.Call("route-data-110-password-summary", reference)
-          if users.needsCrypt {
-            origin := map[string]any{"function": "route-data-100-passwords", "props": reference}
-            if not reference.isMap {
-              origin["locate"] = "route-data-120-password-lines"
-            }
-            RequestUserlist(users.id, CredentialList{users.source, OwnerID(a.kind, a.object), guard.Rank}, origin)
-          }
-          formats := "password hash (MD5, SHA-1, SHA-crypt, or bcrypt up to cost 12)"
-          if users.excess {
-            Unresolved(a, "auth-secret", "Secret " + s["auth-secret"] + " " + users.excess)
-          } else if users.isEmpty and reference.isMap {
-            UnusableSecret(a, "auth-secret", formats)
-          } else if users.isEmpty {
-            UnusableSecret(a, "auth-secret", formats + ` under the key "auth"`)
-          } else if count := toint(users.unsupported); count > 0 {
-            problem := sprintf("%d of the users in Secret %s cannot log in.", count, s["auth-secret"])
-            recordEvent(a.object, "UnsupportedPasswordHash", problem + " Use a supported " + formats + ".")
-          }
-          return users.id
+        source := PasswordSecret{secret: s["auth-secret"], isMap: s["auth-secret-type"] == "auth-map"}
+        listID := Once(guard.Context, "auth-secret", func() string {
+          return UsePasswords(guard.Context, source, guard.Rank)
         })
-        show BasicAuthStep(list, s["auth-realm"] | fallback("Authentication Required"))
+        show BasicAuthStep(listID, s["auth-realm"] | fallback("Authentication Required"))
       -%%}
+
+  util-basic-auth-users:
+    template: |
+      {%- import "util-annotation-records" for Annotations -%}
+      {%- import "util-annotation-references" for UnusableSecret -%}
+      {%- import "util-annotations" for Unresolved -%}
+      {%- import "util-password-secrets" for PasswordSecret, PasswordSummary -%}
+      {%- import "util-route-credentials" for CredentialList, RequestUserlist -%}
+      {%- import "util-route-owner" for OwnerID -%}
+      {%%
+        // Closes the route if nobody can log in, and warns if only some users cannot.
+        var reportProblems = func(annotations Annotations, source PasswordSecret, users PasswordSummary) {
+          const formats = "password hash (MD5, SHA-1, SHA-crypt, or bcrypt up to cost 12)"
+          if users.excess {
+            Unresolved(annotations, "auth-secret", "Secret " + source.secret + " " + users.excess)
+          } else if users.isEmpty and source.isMap {
+            UnusableSecret(annotations, "auth-secret", formats)
+          } else if users.isEmpty {
+            UnusableSecret(annotations, "auth-secret", formats + ` under the key "auth"`)
+          } else if users.unsupported > 0 {
+            problem := sprintf("%d of the users in Secret %s cannot log in.", users.unsupported, source.secret)
+            recordEvent(annotations.object, "UnsupportedPasswordHash", problem + " Use a supported " + formats + ".")
+          }
+        }
+
+        // Returns the id of the Secret's password list. `rank` is the AgeRank of the object that uses it.
+        var UsePasswords = func(annotations Annotations, source PasswordSecret, rank string) string {
+          var users PasswordSummary = shared.Call("route-data-110-password-summary", source)
+          if users.needsCrypt {
+            // The userlist calls these functions itself, so that this route does not depend on the hashes.
+            readers := map[string]any{"function": "route-data-100-passwords", "props": source}
+            if not source.isMap {
+              readers["locate"] = "route-data-120-password-lines"
+            }
+            owner := OwnerID(annotations.kind, annotations.object)
+            RequestUserlist(users.id, CredentialList{Source: users.source, Owner: owner, Rank: rank}, readers)
+          }
+          reportProblems(annotations, source, users)
+          return users.id
+        }
+      %%}

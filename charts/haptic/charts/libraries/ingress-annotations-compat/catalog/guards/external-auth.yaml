@@ -1,3 +1,4 @@
+# External authentication: asks an auth service, such as oauth2-proxy, whether each request may pass.
 templatingSettings:
   extraContext:
     routeFeatures:
@@ -84,143 +85,139 @@ templatingSettings:
         doc: Headers of oauth2-proxy that are sent to pods.
 
 templateSnippets:
-  util-setting-authority:
-    template: |
-      {%- import "util-annotation-values" for ParseValue -%}
-      {%%
-        // Who has chosen a setting: 0 for the route, 1 for its host or Gateway, 2 for a cluster default or a hook.
-        var AuthorityOf = func(a map[string]any, setting string) int {
-          origin := a.sources[setting]
-          if origin.setting != setting or origin.layer == "extraContext.routeDefaults" {
-            return 2
-          }
-          text := tostring(origin.text)
-          for from, to := range origin.replace {
-            text = replace(text, from, to)
-          }
-          if written, _ := ParseValue(origin, text); written != a.settings[setting] {
-            return 2
-          }
-          if origin.layer {
-            return 1
-          }
-          return 0
-        }
-      %%}
-
-  util-auth-paths:
-    template: |
-      {%- import "util-setting-authority" for AuthorityOf -%}
-      {%- import "util-route-filters" for Filter, ReadSteps, StepDefinition -%}
-      {%%
-        // Makes the auth services of a chain skip the call about the routed path.
-        var WithPathAsSent = func(chain string) string {
-          steps := ""
-          for step in ReadSteps(chain) {
-            if StepDefinition(step.Name).callsService {
-              steps += Filter("path_as_sent")
-            }
-            steps += step.Text
-          }
-          return steps
-        }
-
-        // Nobody may loosen an auth service that was chosen above them.
-        var MaySkipRoutedPath = func(a map[string]any) bool {
-          guard := "auth-url"
-          if a.settings["oauth"] {
-            guard = "oauth"
-          }
-          return AuthorityOf(a, "auth-path-as-sent") >= AuthorityOf(a, guard)
-        }
-      %%}
-
-  # Inherits: a, path, route, s
+  # Inherits: routeContext, s
   annotation-auth-400-external:
     template: |
+      {%- import "util-external-auth-step" for BuildExternalAuth -%}
+      {%%-
+        if s["auth-url"] or s.oauth {
+          show BuildExternalAuth(routeContext)
+        }
+      -%%}
+
+  util-external-auth-step:
+    template: |
+      {%- import "util-annotation-contexts" for RouteContext -%}
+      {%- import "util-annotation-records" for Annotations -%}
       {%- import "util-annotation-references" for ConfigMapHeaders -%}
       {%- import "util-annotation-urls" for ParseURL, URLBackend -%}
       {%- import "util-annotation-values" for IsTemplate -%}
       {%- import "util-annotations" for Derive, Flag, Invalid, Report, Unresolved -%}
       {%- import "util-auth-paths" for MaySkipRoutedPath, WithPathAsSent -%}
       {%- import "util-route-access" for BodySizeWarning, ExternalAuth, ExternalAuthStep -%}
-      {%%-
-        if s.oauth {
-          prefix := trimSuffix(s["oauth-uri-prefix"], "/")
-          Derive(a, "oauth", "auth-url", "http://$host" + prefix + "/auth")
-          Derive(a, "oauth", "auth-signin", prefix + "/start?rd=$escaped_request_uri")
-          Derive(a, "oauth", "auth-headers-succeed", s["oauth-headers"])
-          if prefix == "" or a.sources["auth-url"].setting != "oauth" {
-            Invalid(a, "oauth", "it needs a prefix other than / and no auth-url")
-          } else if trimSuffix(tostring(path.path), "/") == prefix {
-            return
+      {%%
+        // `oauth` is short for the auth-* settings of an oauth2-proxy below `prefix`. Returns whether that is valid.
+        var expandOAuth = func(annotations Annotations, prefix string) bool {
+          Derive(annotations, "oauth", "auth-url", "http://$host" + prefix + "/auth")
+          Derive(annotations, "oauth", "auth-signin", prefix + "/start?rd=$escaped_request_uri")
+          Derive(annotations, "oauth", "auth-headers-succeed", annotations.settings["oauth-headers"])
+          if prefix == "" or annotations.sources["auth-url"].setting != "oauth" {
+            Invalid(annotations, "oauth", "it needs a prefix other than / and no auth-url")
+            return false
           }
-        }
-        if not s["auth-url"] {
-          return
-        }
-        url, backend := ParseURL(s["auth-url"]), ""
-        if url.Host != "$host" {
-          backend = URLBackend(a, "auth-url", url, nil)
-        } else if s.oauth {
-          // Only the rule for this prefix may answer. A catch-all that returns 200 would let everyone in.
-          backend = trimSuffix(s["oauth-uri-prefix"], "/") + "/"
+          return true
         }
 
-        // Tell the sign-in page where to send the user back to, unless its URL already does.
-        signin, parameter := tostring(s["auth-signin"]), tostring(s["auth-signin-redirect-param"])
-        hasReturnURL := regex_search(signin, "[?&]" + sanitize_regex(parameter) + "=")
-        if signin != "" and parameter != "" and not hasReturnURL {
+        // Tells the login page where to send the user back to, unless its URL already does.
+        var withReturnURL = func(loginURL string, parameter string) string {
+          hasReturnURL := regex_search(loginURL, "[?&]" + sanitize_regex(parameter) + "=")
+          if loginURL == "" or parameter == "" or hasReturnURL {
+            return loginURL
+          }
           separator := "?"
-          if signin contains "?" {
+          if loginURL contains "?" {
             separator = "&"
           }
-          signin += separator + parameter + "=$scheme://$http_host$escaped_request_uri"
+          return loginURL + separator + parameter + "=$scheme://$http_host$escaped_request_uri"
         }
 
-        method, maxBodySize := "GET", toint(fallback(s["auth-forward-body"], 0))
-        if maxBodySize > 0 {
-          method = "*"
-        } else if tostring(s["auth-forward-body"]) == "0" {
-          Invalid(a, "auth-forward-body", "it needs a limit such as 8k. To send no body, leave it empty")
-        }
-        if warning := BodySizeWarning(maxBodySize); warning != "" {
-          recordEvent(a.object, "UnsupportedField", sprint(a.sources["auth-forward-body"].key, ": ", warning, "."))
-        }
-
-        headers := map[string]string{}
-        if s["auth-request-redirect"] or not url.GRPC {
-          headers["x-auth-request-redirect"] = s["auth-request-redirect"] | fallback("$request_uri")
-        }
-        for name, value := range ConfigMapHeaders(a, "auth-headers-configmap") {
-          if not IsTemplate(value) and isNil(a.authRequestHeaders[toLower(name)]) {
-            Unresolved(a, "auth-headers-configmap", "the header " + name + " has an unsupported variable")
+        // The largest body that is sent to the auth service, or 0 to send none.
+        var readBodyLimit = func(annotations Annotations) int {
+          value := annotations.settings["auth-forward-body"]
+          if tostring(value) == "0" {
+            Invalid(annotations, "auth-forward-body", "it needs a limit such as 8k. To send no body, leave it empty")
           }
-          headers[toLower(name)] = value
+          if warning := BodySizeWarning(toint(value)); warning != "" {
+            key := annotations.sources["auth-forward-body"].key
+            recordEvent(annotations.object, "UnsupportedField", sprint(key, ": ", warning, "."))
+          }
+          return toint(value)
         }
-        // A dialect may add headers of its own.
-        for name, value := range to_str_map(a.authRequestHeaders) {
-          headers[name] = value
+
+        // The further headers of the auth request, by lower-case name.
+        var requestHeaders = func(annotations Annotations, isGRPC bool) map[string]string {
+          s, headers := annotations.settings, map[string]string{}
+          if s["auth-request-redirect"] or not isGRPC {
+            headers["x-auth-request-redirect"] = s["auth-request-redirect"] | fallback("$request_uri")
+          }
+          // A dialect may add headers of its own, which replace those of the ConfigMap.
+          ofDialect := annotations.authRequestHeaders
+          for name, value := range ConfigMapHeaders(annotations, "auth-headers-configmap") {
+            if not IsTemplate(value) and isNil(ofDialect[toLower(name)]) {
+              Unresolved(annotations, "auth-headers-configmap", "the header " + name + " has an unsupported variable")
+            }
+            headers[toLower(name)] = value
+          }
+          for name, value := range to_str_map(ofDialect) {
+            headers[name] = value
+          }
+          return headers
         }
-        Flag(route, "external-auth")
-        check := ExternalAuthStep(ExternalAuth{
-          Backend: backend,
-          Method: s["auth-method"] | fallback(method),
-          Authority: url.Authority,
-          Path: url.Path,
-          SignIn: signin,
-          Forwarded: toStringSlice(s["auth-headers-request"] | fallback([]string{"*"})),
-          Identity: toStringSlice(s["auth-headers-succeed"]),
-          Relayed: toStringSlice(s["auth-headers-fail"]),
-          Headers: headers,
-          MaxBodySize: maxBodySize,
-          GRPC: url.GRPC,
-        })
-        if s["auth-path-as-sent"] and MaySkipRoutedPath(a) {
-          check = WithPathAsSent(check)
-        } else if s["auth-path-as-sent"] and not route.filterGuards {
-          problem := "it cannot loosen an inherited auth service. Ask its owner to set this beside auth-url"
-          Report(a, a.sources["auth-path-as-sent"], "AnnotationNotAllowed", problem, true)
+
+        // Returns the step that calls auth-url.
+        var buildCall = func(annotations Annotations) string {
+          s := annotations.settings
+          // Without a backend, the auth request is routed like a client's.
+          url, backend := ParseURL(s["auth-url"]), ""
+          if url.Host != "$host" {
+            backend = URLBackend(annotations, "auth-url", url, nil)
+          } else if s.oauth {
+            // Only the rule for this prefix may answer. A catch-all that returns 200 would let everyone in.
+            backend = trimSuffix(s["oauth-uri-prefix"], "/") + "/"
+          }
+          defaultMethod, maxBodySize := "GET", readBodyLimit(annotations)
+          if maxBodySize > 0 {
+            defaultMethod = "*"
+          }
+          return ExternalAuthStep(ExternalAuth{
+            Backend: backend,
+            Method: s["auth-method"] | fallback(defaultMethod),
+            Authority: url.Authority,
+            Path: url.Path,
+            SignIn: withReturnURL(tostring(s["auth-signin"]), tostring(s["auth-signin-redirect-param"])),
+            Forwarded: toStringSlice(s["auth-headers-request"] | fallback([]string{"*"})),
+            Identity: toStringSlice(s["auth-headers-succeed"]),
+            Relayed: toStringSlice(s["auth-headers-fail"]),
+            Headers: requestHeaders(annotations, url.GRPC),
+            MaxBodySize: maxBodySize,
+            GRPC: url.GRPC,
+          })
         }
-        show check
-      -%%}
+
+        // Returns the steps that ask the route's auth service.
+        var BuildExternalAuth = func(context RouteContext) string {
+          s, annotations := context.settings, context.annotations
+          if s.oauth {
+            prefix := trimSuffix(s["oauth-uri-prefix"], "/")
+            isValid := expandOAuth(annotations, prefix)
+            // The path of oauth2-proxy itself needs no login.
+            if isValid and trimSuffix(context.path.path, "/") == prefix {
+              return ""
+            }
+          }
+          if not s["auth-url"] {
+            return ""
+          }
+          step := buildCall(annotations)
+          Flag(context.route, "external-auth")
+          if s["auth-path-as-sent"] and MaySkipRoutedPath(annotations) {
+            return WithPathAsSent(step)
+          }
+          // The setting may be meant for the rule's own ExternalAuth filter.
+          if s["auth-path-as-sent"] and not context.route.filterGuards {
+            problem := "it cannot loosen an inherited auth service. Ask its owner to set this beside auth-url"
+            Report(annotations, annotations.sources["auth-path-as-sent"], "AnnotationNotAllowed", problem, true)
+          }
+          return step
+        }
+      %%}

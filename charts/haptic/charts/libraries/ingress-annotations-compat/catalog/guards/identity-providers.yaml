@@ -1,3 +1,4 @@
+# Reads the operator's identity providers. provider-checks.yaml validates them when the configuration loads.
 templatingSettings:
   extraContext:
     # The providers that routes may name for JWT and sign-in. See docs/guides/identity-providers.md.
@@ -6,62 +7,6 @@ templatingSettings:
       identityProviders: {open: true}
 
 templateSnippets:
-  features-030-check-identity-providers:
-    template: |
-      {%%-
-        const origin = `https?://([-.\w]+|\[[\da-fA-F:]+\])(:[1-9]\d{0,4})?`
-        const url = `"` + origin + `(/[!-~]*)?"`
-        // Each field's pattern, which its JSON form must match, and a description.
-        fields := map[string][]string{
-          "issuer": {`"[!-~]+"`, "the exact value of the claim iss"},
-          "tenants": {`\[("[-.\w]+",?)+\]`, "a list of tenant IDs"},
-          "namespaces": {`\[("([-a-z\d]+|\*)",?)*\]`, `a list of namespaces, or ["*"] for all`},
-          "discoveryURL": {url, "an HTTP or HTTPS URL"},
-          "jwksURL": {url, "an HTTP or HTTPS URL"},
-          "apiServer": {`true|false`, "true or false"},
-          "ca": {`".*-----BEGIN CERTIFICATE-----.+"`, "PEM certificates"},
-          "proxy": {`"` + origin + `/?"`, "a URL such as http://proxy:3128, without a password"},
-          "tokenSecret": {`"[-a-z\d]+/[-.a-z\d]+"`, "NAMESPACE/NAME"},
-          "algorithm": {`"[RPE]S(256|384|512)"`, "an algorithm such as RS256, PS256 or ES256"},
-          "audienceClaim": {`"(aud|azp|client_id|appid|cid)"`, "aud, azp, client_id, appid or cid"},
-          "trustEmails": {`true|false`, "true or false"},
-          "signIn": {`\{.*\}`, "a map"},
-        }
-        providers, isMap := extraContext.identityProviders.(map[string]any)
-        if not isMap and extraContext.identityProviders {
-          fail("extraContext.identityProviders is invalid. Use a map from names to providers.")
-        }
-        connections := map[string]string{}
-        for name, value := range providers {
-          path := "extraContext.identityProviders." + name
-          provider, _ := value.(map[string]any)
-          for field in append([]string{"issuer", "namespaces"}, keys(provider)...) {
-            if not fields[field] {
-              fail(path + "." + field + " is unknown. Use one of " + join(keys(fields), ", ") + ".")
-            } else if not regex_search(toJSON(provider[field]), "^(?:" + fields[field][0] + ")$") {
-              fail(path + "." + field + " is missing or invalid. Use " + fields[field][1] + ".")
-            }
-          }
-          switch {
-          case not regex_search(name, `^\w[-.\w]*$`):
-            fail(path + " has an invalid name. Use letters, digits, dots and hyphens.")
-          case (tostring(provider["issuer"]) contains "{tenantid}") == isNil(provider["tenants"]):
-            fail(path + " needs both {tenantid} in its issuer and a list of tenants, or neither.")
-          case provider["apiServer"] and (provider["jwksURL"] or provider["ca"] or provider["proxy"]):
-            fail(path + ".apiServer uses the controller's own connection. Remove jwksURL, ca and proxy.")
-          case provider["tokenSecret"] and not provider["jwksURL"]:
-            fail(path + ".tokenSecret is sent only to jwksURL. Add that, or remove tokenSecret.")
-          }
-          if keysURL := tostring(provider["jwksURL"]); keysURL != "" {
-            connection := toJSON([]any{provider["ca"], provider["proxy"], provider["tokenSecret"]})
-            if connections[keysURL] != "" and connections[keysURL] != connection {
-              fail(path + " shares its jwksURL with another provider. Give both the same ca, proxy and tokenSecret.")
-            }
-            connections[keysURL] = connection
-          }
-        }
-      -%%}
-
   util-identity-providers:
     template: |
       {%%
@@ -80,7 +25,8 @@ templateSnippets:
           SignIn map[string]any
         }
 
-        // Returns the provider, or else why the namespace cannot use it. That does not reveal others' providers.
+        // Returns the provider, or else why the namespace cannot use it. A provider that does not exist gets the same
+        // answer as a forbidden one, so that tenants cannot discover the providers of others.
         var ReadProvider = func(name string, namespace string) (IdentityProvider, string) {
           declared, _ := extraContext.identityProviders[name].(map[string]any)
           namespaces := toStringSlice(declared["namespaces"])

@@ -1,5 +1,6 @@
-# Finds the keys of a route's JWT check: in a Secret, at a URL, or at named providers.
+# Finds the keys of a route's JWT check in a Secret or at a URL. jwt-providers.yaml finds those of named providers.
 templateSnippets:
+  # Returns the keys for `props.algorithm` in the Secret `props.secret`. It runs once for all routes that share them.
   route-data-300-jwt-keys:
     incremental: {mode: function}
     template: |
@@ -11,171 +12,104 @@ templateSnippets:
 
   util-jwt-keys:
     template: |
+      {%- import "util-annotation-records" for Annotations, Origin -%}
       {%- import "util-annotation-references" for SecretData -%}
       {%%
         const URLNotAllowed = "the URL is not one of extraContext.jwt.allowedJWKSURLs. Ask the operator to add it"
+
+        // A route's step has room for 32 keys, and route-tokens.lua tries at most 8 for a token without a key ID.
+        const maxKeys, maxUnnamedKeys = 32, 8
 
         var IsAllowedURL = func(url any) bool {
           return toStringSlice(extraContext.jwt.allowedJWKSURLs) contains tostring(url)
         }
 
-        var SecretKeys = func(a map[string]any) []map[string]string {
-          reference := map[string]any{"secret": a.settings["jwt-secret"], "algorithm": a.settings["jwt-algorithm"]}
+        // The keys in jwt-secret, as the function jwt_keys returns them.
+        var SecretKeys = func(annotations Annotations) []map[string]string {
+          s := annotations.settings
+          reference := map[string]any{"secret": s["jwt-secret"], "algorithm": s["jwt-algorithm"]}
           return toSlice(shared.Call("route-data-300-jwt-keys", reference)) | map(key => to_str_map(key))
         }
 
-        // A route's step has room for 32 keys, and route-tokens.lua tries at most 8 for one token.
-        var LimitKeys = func(a map[string]any, source string, found []map[string]string) []map[string]string {
-          kept, unnamed := []map[string]string{}, 0
+        // Returns the keys that fit, and warns of the others. `source` says where they were found.
+        var LimitKeys = func(annotations Annotations, source string, found []map[string]string) []map[string]string {
+          kept, unnamedCount := []map[string]string{}, 0
           for key in found {
-            if key["id"] == "" {
-              unnamed++
+            hasID := key["id"] != ""
+            if not hasID {
+              unnamedCount++
             }
-            if len(kept) < 32 and (key["id"] != "" or unnamed <= 8) {
+            if len(kept) < maxKeys and (hasID or unnamedCount <= maxUnnamedKeys) {
               kept = append(kept, key)
             }
           }
           if surplus := len(found) - len(kept); surplus > 0 {
             problem := sprintf("%d of the keys of %s are ignored, so their tokens get 401.", surplus, source)
-            recordEvent(a.object, "TooManyJWTKeys", problem + " Keep at most 32, and 8 without a kid.")
+            recordEvent(annotations.object, "TooManyJWTKeys", problem + " Keep at most 32, and 8 without a kid.")
           }
           return kept
         }
 
-        // A URL has one download, so a provider's way to reach it also serves a route that names the URL itself.
-        var downloadOptions = func(url string) map[string]any {
+        // The options of http.KeySet. A URL has one download, so a provider's way to reach it also serves a route that
+        // names the URL itself.
+        var downloadOptions = func(url string, isAPIServer bool) map[string]any {
           jwt := extraContext.jwt
-          options := map[string]any{"interval": jwt.refreshInterval, "timeout": "10s", "redirects": jwt.allowedJWKSURLs}
+          options := map[string]any{
+            "interval": jwt.refreshInterval, "timeout": "10s", "redirects": jwt.allowedJWKSURLs,
+            "apiServer": isAPIServer,
+          }
           for _, provider := range extraContext.identityProviders {
             if provider.jwksURL != url {
               continue
             }
             options["ca"], options["proxy"] = tostring(provider.ca), tostring(provider.proxy)
             if provider.tokenSecret {
-              options["token"] = SecretData(map[string]any{"settings": provider}, "tokenSecret")["token"]
+              options["token"] = SecretData(Annotations{settings: provider}, "tokenSecret")["token"]
+              // The token is meant for this URL alone.
               delete(options, "redirects")
             }
           }
           return options
         }
 
-        // Without keys, only this check fails. The object is valid, and `satisfy: any` may offer another way in.
-        var FetchedKeys = func(a map[string]any, url string, algorithm string, isAPIServer bool) []map[string]string {
-          source := split(url, "?")[0]
-          document := http.KeySet(url, merge(downloadOptions(url), map[string]any{"apiServer": isAPIServer}))
+        // The keys that the controller has downloaded from the URL. Without keys, only this check fails: the object is
+        // valid, and `satisfy: any` may offer another way in.
+        var FetchedKeys = func(
+          annotations Annotations, url string, algorithm string, isAPIServer bool,
+        ) []map[string]string {
+          document := http.KeySet(url, downloadOptions(url, isAPIServer))
           found := jwt_keys(document, algorithm)
+          if found or renderMode == "admission" {
+            return found
+          }
           problem := " has no usable key for " + algorithm + ". Check the algorithm."
           if document == "" {
             problem = " has not sent its keys yet. If this lasts, see the Events of the HAProxyTemplateConfig."
           }
-          if not found and renderMode != "admission" {
-            recordEvent(a.object, "JWTKeysUnavailable", source + problem + " Requests that need a token get 503.")
-          }
+          // The query could hold a credential.
+          message := split(url, "?")[0] + problem + " Requests that need a token get 503."
+          recordEvent(annotations.object, "JWTKeysUnavailable", message)
           return found
         }
 
-        // The settings that supply the keys. A route's own overrides a default, and several contradict each other.
-        var KeySettings = func(a map[string]any) []string {
-          byDistance := map[int][]string{}
-          for name in []string{"jwt-secret", "jwt-jwks-url", "jwt-providers"} | filter(each => a.settings[each]) {
-            distance := 1
-            if layer := a.sources[name].layer; not layer {
-              distance = 0
-            } else if layer == "extraContext.routeDefaults" {
-              distance = 2
-            }
-            byDistance[distance] = append(byDistance[distance], name)
+        // 0 for the route's own setting, 1 for one of its host, Gateway or policy, and 2 for a cluster default.
+        var distanceOf = func(origin Origin) int {
+          if not origin.layer {
+            return 0
+          } else if origin.layer == "extraContext.routeDefaults" {
+            return 2
           }
+          return 1
+        }
+
+        // The nearest settings that supply keys. More than one contradict each other.
+        var KeySettings = func(annotations Annotations) []string {
+          given := []string{"jwt-secret", "jwt-jwks-url", "jwt-providers"} | filter(name => annotations.settings[name])
           for distance in seq(3) {
-            if byDistance[distance] {
-              return byDistance[distance]
+            if nearest := given | filter(name => distanceOf(annotations.sources[name]) == distance); nearest {
+              return nearest
             }
           }
           return nil
         }
       %%}
-
-  util-jwt-providers:
-    template: |
-      {%- import "util-identity-providers" for ReadProvider -%}
-      {%- import "util-jwt-keys" for FetchedKeys, LimitKeys -%}
-      {%- import "util-route-token-keys" for TokenProvider -%}
-      {%%
-        const maxProviders = 8
-
-        // The audiences of each provider, by its name. One without its own has the route's.
-        var audiencesOf = func(s any) map[string][]string {
-          audiences := map[string][]string{}
-          for item in toStringSlice(s["jwt-providers"]) {
-            parts := regexp(`^([^=]+)=?(.*)`).FindSubmatch(item)
-            name, audience := parts[1], parts[2]
-            if audience == "" {
-              audience = tostring(s["jwt-audience"])
-            }
-            audiences[name] = append(audiences[name], audience)
-          }
-          return audiences
-        }
-
-        // Why the namespace cannot use the providers of these settings, or "".
-        var ProviderProblem = func(s any, namespace string) string {
-          named := audiencesOf(s)
-          if len(named) > maxProviders {
-            return sprintf("it names %d providers. Keep at most %d", len(named), maxProviders)
-          }
-          for name, audiences := range named {
-            provider, problem := ReadProvider(name, namespace)
-            switch {
-            case problem != "":
-              return problem
-            case provider.JWKSURL == "" and not provider.IsAPIServer:
-              return "the provider " + name + " has no jwksURL. Ask the operator to add it"
-            case s["jwt-issuer"] and provider.Issuers not contains tostring(s["jwt-issuer"]):
-              advice := "Remove the route's issuer, because the provider's own is always verified"
-              return "no token of the provider " + name + " has the issuer " + toJSON(s["jwt-issuer"]) + ". " + advice
-            case audiences contains "":
-              advice := "Set an audience, in an annotation as " + name + "=AUDIENCE"
-              return "the provider " + name + " also issues tokens for other applications. " + advice
-            }
-          }
-          return ""
-        }
-
-        // Call ProviderProblem first.
-        var TokenProviders = func(a map[string]any, namespace string) []TokenProvider {
-          providers := []TokenProvider{}
-          for name, audiences := range audiencesOf(a.settings) {
-            provider, _ := ReadProvider(name, namespace)
-            url, algorithm := provider.JWKSURL, provider.Algorithm
-            if provider.IsAPIServer {
-              url = "https://kubernetes.default.svc/openid/v1/jwks"
-            }
-            if algorithm == "" {
-              algorithm = tostring(a.settings["jwt-algorithm"])
-            }
-            providers = append(providers, TokenProvider{
-              Algorithm: algorithm,
-              Keys: LimitKeys(a, "the provider " + name, FetchedKeys(a, url, algorithm, provider.IsAPIServer)),
-              Source: split(url, "?")[0],
-              Issuers: provider.Issuers,
-              // With commas alone, two values of the form NAME=VALUE would become one distinguished name.
-              Audience: join(audiences, ",\n"),
-              AudienceClaim: provider.AudienceClaim,
-              TrustsEmails: provider.TrustsEmails,
-            })
-          }
-          return providers
-        }
-      %%}
-
-  # Inherits: object, policy
-  route-policy-read-240-jwt-providers:
-    requires: [gatewayClasses, gateways, referenceGrants, routePolicies]
-    template: |
-      {%- import "util-gateway" for Problem -%}
-      {%- import "util-jwt-providers" for ProviderProblem -%}
-      {%%-
-        if problem := ProviderProblem(policy.guards, object.metadata.namespace); problem != "" {
-          policy["unresolved"] = Problem("InvalidCredentialRef", "spec.authentication.jwt.providers: " + problem)
-        }
-      -%%}

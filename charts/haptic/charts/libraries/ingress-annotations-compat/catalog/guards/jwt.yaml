@@ -1,3 +1,5 @@
+# JSON Web Tokens (JWT): the settings for bearer tokens, and their validation. jwt-check.yaml builds the step, with the
+# keys from jwt-keys.yaml or jwt-providers.yaml.
 templatingSettings:
   extraContext:
     jwt:
@@ -213,6 +215,7 @@ _policySchema:
       path: {type: string, description: The default is /.well-known/oauth-protected-resource., maxLength: 256}
 
 templateSnippets:
+  # Rejects a configuration whose extraContext.jwt is malformed.
   features-030-check-jwt:
     template: |
       {%%-
@@ -227,102 +230,19 @@ templateSnippets:
         }
       -%%}
 
-  # Inherits: guard, s
-  route-guard-auth-300-jwt:
-    template: |
-      {%%-
-        if s["jwt-secret"] or s["jwt-jwks-url"] or s["jwt-providers"] {
-          show render "route-jwt-check" inherit_context
-        }
-      -%%}
-
-  # Inherits: guard, s
-  route-jwt-check:
-    template: |
-      {%- import "util-annotation-references" for UnusableSecret -%}
-      {%- import "util-annotations" for Report -%}
-      {%- import "util-jwt-keys" for FetchedKeys, IsAllowedURL, KeySettings, LimitKeys, SecretKeys, URLNotAllowed -%}
-      {%- import "util-jwt-providers" for ProviderProblem, TokenProviders -%}
-      {%- import "util-route-token-keys" for JWT, JWTStep, TokenProvider -%}
-      {%%-
-        a, source := guard.Context, ""
-        var found []map[string]string
-        var providers []TokenProvider
-        settings := KeySettings(a)
-        switch setting := settings[0]; {
-        case len(settings) > 1:
-          problem := "it contradicts " + a.sources[setting].key + ". Remove one of the two"
-          Report(a, a.sources[settings[1]], "InvalidAnnotationValue", problem, false)
-          return
-        case setting == "jwt-providers":
-          if problem := ProviderProblem(s, guard.Namespace); problem != "" {
-            Report(a, a.sources[setting], "InvalidAnnotationValue", problem, false)
-            return
-          }
-          providers = TokenProviders(a, guard.Namespace)
-          source = "providers " + join(s[setting], ", ")
-        case setting == "jwt-secret":
-          source, found = "Secret " + s[setting], SecretKeys(a)
-          if not found {
-            UnusableSecret(a, setting, "pubkey.pem or jwks.json for " + s["jwt-algorithm"])
-            return
-          }
-        case IsAllowedURL(s[setting]):
-          // The query could hold a credential.
-          source = split(s[setting], "?")[0]
-          found = FetchedKeys(a, s[setting], s["jwt-algorithm"], false)
-        default:
-          Report(a, a.sources[setting], "AnnotationNotAllowed", URLNotAllowed, false)
-          return
-        }
-        early, late := 60, 0
-        if leeway := tostring(s["jwt-leeway"]); leeway != "" {
-          late = toint(regexp(`\d+`).Find(leeway))
-          if hasSuffix(leeway, "m") {
-            late *= 60
-          }
-          early = late
-        }
-        const framing = `(?i):(host|connection|content-length|transfer-encoding|keep-alive|upgrade|te|trailer|expect)$`
-        forwarded := toStringSlice(s["jwt-forward-claims"])
-        for pair in forwarded | filter(each => regex_search(each, framing)) {
-          // The token is still checked, so the route stays open.
-          origin := merge(a.sources["jwt-forward-claims"], map[string]any{"security": false})
-          problem := toJSON(pair) + " names a header that HTTP reserves. Give that claim another header"
-          Report(a, origin, "InvalidAnnotationValue", problem, false)
-        }
-        domains := toStringSlice(s["jwt-allowed-domains"]) | map(each => "@" + each)
-        show JWTStep(JWT{
-          Algorithm: s["jwt-algorithm"],
-          Keys: LimitKeys(a, source, found),
-          Source: source,
-          Issuer: s["jwt-issuer"],
-          Audience: s["jwt-audience"],
-          Early: early,
-          Late: late,
-          RequiredClaims: toStringSlice(s["jwt-required-claims"]),
-          Scopes: toStringSlice(s["jwt-required-scopes"]),
-          ForwardedClaims: forwarded | reject(each => regex_search(each, framing)),
-          Groups: toStringSlice(s["jwt-allowed-groups"]),
-          GroupsClaim: s["jwt-groups-claim"] | fallback("groups"),
-          MetadataPath: guard.MetadataPath,
-          JoinsLists: s["jwt-list-format"] == "commas",
-          Providers: providers,
-          ClaimValues: toStringSlice(s["jwt-claim-values"]),
-          Emails: append(domains, toStringSlice(s["jwt-allowed-emails"])...),
-          Header: s["jwt-token-header"],
-          Cookie: s["jwt-token-cookie"],
-        })
-      -%%}
-
+  # Rejects a policy whose JWT fields do not fit together.
   # Inherits: report, spec
   route-policy-check-300-jwt:
     template: |
       {%- import "util-jwt-keys" for IsAllowedURL, URLNotAllowed -%}
       {%%-
-        switch jwt := spec.authentication.jwt; {
-        case isNil(jwt):
-        case len([]any{jwt.providers, jwt.secretRef, jwt.jwksURL} | reject(each => isNil(each))) != 1:
+        jwt := spec.authentication.jwt
+        if isNil(jwt) {
+          return
+        }
+        keySources := []any{jwt.providers, jwt.secretRef, jwt.jwksURL} | reject(source => isNil(source))
+        switch {
+        case len(keySources) != 1:
           report("spec.authentication.jwt needs exactly one of providers, secretRef or jwksURL")
         case jwt.jwksURL and not IsAllowedURL(jwt.jwksURL):
           report("spec.authentication.jwt.jwksURL: " + URLNotAllowed)

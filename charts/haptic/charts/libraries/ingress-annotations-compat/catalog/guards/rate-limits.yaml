@@ -1,3 +1,4 @@
+# Limits how many requests a client may send in a period, and how many at once.
 templatingSettings:
   extraContext:
     routeFeatures:
@@ -104,73 +105,90 @@ _policySchema:
     maximum: 1048576
 
 templateSnippets:
+  # Prints a step for each of the four limits that is set.
   # Inherits: guard, s
   route-guard-limit-500-rates:
     template: |
+      {%- import "util-annotation-records" for Annotations -%}
       {%- import "util-annotations" for Invalid, Networks -%}
       {%- import "util-limit-tables" for TablePeriods -%}
       {%- import "util-route-limits" for Limit, LimitStep -%}
       {%%-
-        a, key := guard.Context, tostring(s["rate-limit-key"])
+        var annotations Annotations = guard.Context
+        key := tostring(s["rate-limit-key"])
         if key == "consumer" and (not guard.HasConsumer or s["rate-limit-connections"]) {
           problem := "consumer needs basic authentication, API keys or JWT, and cannot limit concurrent requests"
-          Invalid(a, "rate-limit-key", problem)
+          Invalid(annotations, "rate-limit-key", problem)
         } else if key != "" and not regex_search(key, `\$|^(ip|consumer)$`) {
           problem := "all clients would share one limit. Use ip, consumer or a variable such as $http_x_tenant"
-          Invalid(a, "rate-limit-key", problem)
+          Invalid(annotations, "rate-limit-key", problem)
         }
+
+        // In milliseconds. A limit of concurrent requests has no period.
         periods := map[string]int{"rps": 1000, "rpm": 60000, "requests": toint(s["rate-limit-period"])}
         for name in []string{"connections", "rps", "rpm", "requests"} | filter(each => s["rate-limit-" + each]) {
-          burst := 1
+          multiplier := 1
           if name != "connections" {
-            burst = max(1, toint(s["rate-limit-burst-multiplier"]))
+            multiplier = max(1, toint(s["rate-limit-burst-multiplier"]))
           }
-          if periods[name] * burst > TablePeriods[len(TablePeriods)-1] {
+          period, longestPeriod := periods[name] * multiplier, TablePeriods[len(TablePeriods)-1]
+          if period > longestPeriod {
             const problem = "The rate limit refills in 12 days, the longest period, so it admits more than intended."
-            recordEvent(a.object, "RateLimitPeriodTooLong", problem + " Shorten the period, and lower the limit.")
+            const advice = " Shorten the period, and lower the limit."
+            recordEvent(annotations.object, "RateLimitPeriodTooLong", problem + advice)
           }
-          // Other controllers count each address, and send no Retry-After.
-          dialect := extraContext.annotationDialects[tostring(a.sources["rate-limit-" + name].library)]
+
+          // Other controllers count each IPv6 address instead of its network, and send no Retry-After.
+          dialect := extraContext.annotationDialects[annotations.sources["rate-limit-" + name].library]
+          isNative := not dialect.controllerDefaults
           hostBits := 128 - toint(extraContext.rateLimitIPv6Prefix)
-          if dialect.controllerDefaults {
+          if not isNative {
             hostBits = 0
           }
+          algorithm, burst := tostring(s["rate-limit-algorithm"]), toint(s["rate-limit-burst"])
           show LimitStep(Limit{
             Name: name,
             Namespace: guard.Namespace,
-            Requests: toint(s["rate-limit-" + name]) * burst,
-            Period: periods[name] * burst,
+            Requests: toint(s["rate-limit-" + name]) * multiplier,
+            Period: period,
+            // The step takes a template, or "" for the client's address.
             Key: fallback(map[string]any{"ip": "", "consumer": "$consumer"}[key], key),
             HostBits: hostBits,
-            Exempt: Networks(a, "rate-limit-allowlist"),
+            Exempt: Networks(annotations, "rate-limit-allowlist"),
             Status: s["rate-limit-status-code"] | fallback(429),
             Clients: s["rate-limit-size"],
-            Scope: guard.Scope + tostring(a.limitScope),
-            Shared: tostring(s["rate-limit-algorithm"]) != "" or toint(s["rate-limit-burst"]) > 0,
-            Algorithm: tostring(s["rate-limit-algorithm"]),
-            Burst: toint(s["rate-limit-burst"]),
+            Scope: guard.Scope + annotations.limitScope,
+            Shared: algorithm != "" or burst > 0,
+            Algorithm: algorithm,
+            Burst: burst,
             Extra: toint(dialect.extraBurst),
-            RetryAfter: not dialect.controllerDefaults,
+            RetryAfter: isNative,
           })
         }
       -%%}
 
+  # Rejects a policy whose limits cannot be enforced.
   # Inherits: report, s, spec
   route-policy-check-400-rate-limits:
     template: |
       {%%-
+        limit := spec.rateLimit
+        if isNil(limit) {
+          return
+        }
+        key := tostring(limit.key)
+        isOnlyConcurrency := limit.concurrentRequests and not (limit.period or limit.burst or limit.algorithm)
+        // A burst refills in burst * period / requests.
         const hour = 3600000
-        limit, key := spec.rateLimit, tostring(spec.rateLimit.key)
-        refill := tofloat(toint(s["rate-limit-burst"])) * tofloat(toint(s["rate-limit-period"]))
+        burstTimesPeriod := tofloat(toint(s["rate-limit-burst"])) * tofloat(toint(s["rate-limit-period"]))
         switch {
-        case isNil(limit):
-        case not limit.requests and (not limit.concurrentRequests or limit.period or limit.burst or limit.algorithm):
+        case not limit.requests and not isOnlyConcurrency:
           report("spec.rateLimit needs requests")
         case key != "" and not regex_search(key, `\$|^(ip|consumer)$`):
           report("spec.rateLimit.key is invalid. Use ip, consumer or a variable such as $http_x_tenant")
         case key == "consumer" and limit.concurrentRequests:
           report("spec.rateLimit.concurrentRequests cannot be counted by consumer. Use another key")
-        case limit.burst and refill > tofloat(toint(limit.requests) * hour):
+        case limit.burst and burstTimesPeriod > tofloat(toint(limit.requests) * hour):
           report("spec.rateLimit.burst takes more than an hour to refill. Lower it")
         }
       -%%}

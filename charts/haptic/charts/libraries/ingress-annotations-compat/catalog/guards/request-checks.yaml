@@ -1,3 +1,4 @@
+# Rejects requests by their size, method, headers or content type.
 templatingSettings:
   extraContext:
     routeFeatures:
@@ -41,16 +42,19 @@ _policySchema:
   request.maxBodySize: {description: Such as 10m. A larger request body gets 413.}
 
 templateSnippets:
+  # Prints a step for each check that is set.
   # Inherits: guard, s
   route-guard-request-500-checks:
     template: |
       {%- import "util-route-filters" for Filter -%}
       {%%-
-        size := s["max-request-body-size"]
-        if size and guard.Context.sources["max-request-body-size"].layer == "extraContext.routeDefaults" {
-          show Filter("body_size", size, true)
-        } else if size {
-          show Filter("body_size", size)
+        if size := s["max-request-body-size"]; size {
+          isClusterDefault := guard.Context.sources["max-request-body-size"].layer == "extraContext.routeDefaults"
+          if isClusterDefault {
+            show Filter("body_size", size, isClusterDefault)
+          } else {
+            show Filter("body_size", size)
+          }
         }
         if methods := s["allowed-methods"]; methods {
           show Filter("allowed_methods", toUpper(join(methods, " ")))

@@ -1,3 +1,4 @@
+# Requires that a request's host is the name that its TLS connection asked for (SNI).
 templatingSettings:
   extraContext:
     renamedSettings:
@@ -11,7 +12,7 @@ templatingSettings:
         doc: Requires a TLS connection's SNI name to be the request's host. Another name, or none, gets 421.
 
 templateSnippets:
-  # Under passthrough, the SNI name selects the route.
+  # Turns the check off under TLS passthrough, where the SNI name itself selects the route.
   # Inherits: s
   annotation-dialect-900-sni:
     template: |
@@ -21,6 +22,7 @@ templateSnippets:
         }
       -%%}
 
+  # Prints the step that answers 421 to another name.
   # Inherits: s
   annotation-policy-110-sni:
     template: |

@@ -1,3 +1,4 @@
+# Declares the web application firewall (WAF) and its policy fields. The library spoa-hub implements it.
 templatingSettings:
   extraContext:
     routeFeatures:

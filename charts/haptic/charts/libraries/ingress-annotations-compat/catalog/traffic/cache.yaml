@@ -1,3 +1,4 @@
+# Serves responses from the Varnish cache that all HAProxy pods share.
 templatingSettings:
   extraContext:
     routeFeatures:
@@ -102,76 +103,94 @@ _policySchema:
   cache.varyHeaders: {description: "Request headers that are part of the key. X-Haptic-* headers are reserved."}
 
 templateSnippets:
-  # Inherits: a, ingress, rulePolicies, s
+  # After all guards, so that they also protect cached responses.
+  # Inherits: routeContext, rulePolicies, s
   annotation-policy-900-cache:
     template: |
+      {%- import "util-cache-step" for BuildCache -%}
       {%%-
         if s["cache-enable"] {
-          show render "annotation-cache" inherit_context
+          show BuildCache(routeContext, rulePolicies.HasDeadline)
         }
       -%%}
 
-  # Inherits: a, ingress, rulePolicies, s
-  annotation-cache:
+  util-cache-step:
     template: |
+      {%- import "util-annotation-contexts" for RouteContext -%}
+      {%- import "util-annotation-records" for Annotations -%}
       {%- import "util-annotations" for Invalid, Once, Report -%}
       {%- import "util-backend-guards" for Guards -%}
       {%- import "util-route-cache" for Cache, CacheStep -%}
-      {%%-
-        if not extraContext.sharedCache.enabled {
-          problem := "the shared cache is disabled. Set the Helm value cache.varnish.enabled"
-          Report(a, a.sources["cache-enable"], "CacheDisabled", problem, true)
-          return
+      {%%
+        // Why no route can use the cache, or "".
+        var cacheProblem = func(annotations Annotations) string {
+          if not extraContext.sharedCache.enabled {
+            return "the shared cache is disabled. Set the Helm value cache.varnish.enabled"
+          }
+          // Such a rule does not rename the backend, so entries from before it would still be found.
+          findGuards := func() string { return join(Guards(render_glob "backend-profile-*"), "") }
+          if Once(annotations, "profile-guards", findGuards) != "" {
+            return "a hit would skip an access check in a backend-profile-* snippet. Move it to frontend-filters-*"
+          }
+          return ""
         }
-        // Such a rule does not rename the backend, so entries from before it would still be found.
-        if Once(a, "profile-guards", func() string { return join(Guards(render_glob "backend-profile-*"), "") }) {
-          problem := "a hit would skip an access check in a backend-profile-* snippet. Move it to frontend-filters-*"
-          Report(a, a.sources["cache-enable"], "CacheDisabled", problem, true)
-          return
-        }
-        if toStringSlice(s["cache-key"]) | filter(part => hasPrefix(toLower(part), "header:x-haptic-")) {
-          Invalid(a, "cache-key", "X-Haptic-* headers are reserved. Use another header")
-        }
-        // Without its key or an exclusion, the route would share responses that must stay apart.
-        if toStringSlice(a.reported) | filter(setting => hasPrefix(setting, "cache-")) {
-          return
-        }
-        ttl := 0
-        if isdigit(tostring(s["cache-ttl"])) {
-          ttl = toint(s["cache-ttl"])
-        }
-        show CacheStep(Cache{
-          TTL: ttl,
-          NegativeTTL: toint(s["cache-negative-ttl"]),
-          StaleWhileRevalidate: toint(s["cache-stale-while-revalidate"] | fallback(-1)),
-          StaleIfError: toint(s["cache-stale-if-error"] | fallback(-1)),
-          Revalidate: toint(s["cache-revalidate"]),
-          MaxObjectSize: toint(s["cache-max-object-size"]),
-          Key: toStringSlice(s["cache-key"]),
-          ExcludedPaths: toStringSlice(s["cache-exclude-paths"]),
-          ExcludedTypes: toStringSlice(s["cache-exclude-content-types"]),
-          StripSetCookie: s["cache-strip-set-cookie"] == true,
-          Version: tostring(ingress.metadata.uid) + "/" + tostring(s["cache-version"]),
-          HasDeadline: rulePolicies.HasDeadline,
-        })
-      -%%}
 
-  # A backend's own rules may be a guard, and a hit would skip them.
-  # Inherits: add, s, serverOpts
+        // Returns the step that sends requests through the cache, or "" after reporting a problem.
+        // `hasDeadline` is true for a rule with timeouts.request.
+        var BuildCache = func(context RouteContext, hasDeadline bool) string {
+          s, annotations := context.settings, context.annotations
+          if problem := cacheProblem(annotations); problem != "" {
+            Report(annotations, annotations.sources["cache-enable"], "CacheDisabled", problem, true)
+            return ""
+          }
+          if toStringSlice(s["cache-key"]) | filter(part => hasPrefix(toLower(part), "header:x-haptic-")) {
+            Invalid(annotations, "cache-key", "X-Haptic-* headers are reserved. Use another header")
+          }
+          // Without its key or an exclusion, the route would share responses that must stay apart.
+          if annotations.reported | filter(setting => hasPrefix(setting, "cache-")) {
+            return ""
+          }
+          // A TTL of 0 stands for "auto". Like -1 for the stale times, it follows the response's headers.
+          ttl := 0
+          if isdigit(tostring(s["cache-ttl"])) {
+            ttl = toint(s["cache-ttl"])
+          }
+          return CacheStep(Cache{
+            TTL: ttl,
+            NegativeTTL: toint(s["cache-negative-ttl"]),
+            StaleWhileRevalidate: toint(s["cache-stale-while-revalidate"] | fallback(-1)),
+            StaleIfError: toint(s["cache-stale-if-error"] | fallback(-1)),
+            Revalidate: toint(s["cache-revalidate"]),
+            MaxObjectSize: toint(s["cache-max-object-size"]),
+            Key: toStringSlice(s["cache-key"]),
+            ExcludedPaths: toStringSlice(s["cache-exclude-paths"]),
+            ExcludedTypes: toStringSlice(s["cache-exclude-content-types"]),
+            StripSetCookie: s["cache-strip-set-cookie"] == true,
+            Version: context.ingress.metadata.uid + "/" + tostring(s["cache-version"]),
+            HasDeadline: hasDeadline,
+          })
+        }
+      %%}
+
+  # Keeps the responses of a backend with raw directives out of the cache: they may be a guard, which a hit would skip.
+  # Inherits: s, serverOpts
   annotation-backend-890-cache:
     template: |
+      {%- import "util-annotation-contexts" for AddLine -%}
       {%%-
         if s["config-backend"] and extraContext.sharedCache.enabled and serverOpts.mode != "tcp" {
-          add("body", "http-request set-var(txn.uncacheable) int(1)")
+          AddLine(serverOpts, "body", "http-request set-var(txn.uncacheable) int(1)")
         }
       -%%}
 
+  # Rejects a policy whose cache cannot work.
   # Inherits: report, spec
   route-policy-check-500-cache:
     template: |
       {%%-
         const unusableHeader = `^(?i)x-haptic-|[^-.\w]`
-        if not isNil(spec.cache) and fallback(spec.cache.enabled, true) and not extraContext.sharedCache.enabled {
+        wantsCache := not isNil(spec.cache) and fallback(spec.cache.enabled, true)
+        if wantsCache and not extraContext.sharedCache.enabled {
           report("spec.cache needs the shared cache. Set the Helm value cache.varnish.enabled")
         }
         if toStringSlice(spec.cache.varyHeaders) | filter(name => regex_search(name, unusableHeader)) {

@@ -1,3 +1,5 @@
+# TLS towards clients: HSTS, and the ciphers and HTTP versions of a host. All Ingresses of a host share its handshake,
+# so those settings are published here, and handshakes.yaml applies them.
 templatingSettings:
   extraContext:
     routeFeatures:
@@ -58,40 +60,80 @@ _policySchema:
   hsts.maxAgeSeconds: {description: The default is extraContext.hsts.maxAge., minimum: 0}
 
 templateSnippets:
+  util-hsts-setting:
+    template: |
+      {%- import "util-annotation-contexts" for RouteContext -%}
+      {%- import "util-annotations" for Flag -%}
+      {%- import "util-escape" for MapValue -%}
+      {%- import "util-publish" for MapEntry -%}
+      {%%
+        // Replaces the operator's Strict-Transport-Security header for the route. With `hsts: false`, it gets none.
+        var ApplyHSTS = func(context RouteContext) {
+          s := context.settings
+          Flag(context.route, "hsts")
+          if not s.hsts {
+            return
+          }
+          value := "max-age=" + dig_string(s, extraContext.hsts.maxAge, "hsts-max-age")
+          if s["hsts-include-subdomains"] | fallback(extraContext.hsts.includeSubdomains) {
+            value += "; includeSubDomains"
+          }
+          if s["hsts-preload"] | fallback(extraContext.hsts.preload) {
+            value += "; preload"
+          }
+          MapEntry("hsts.map", context.route.id, MapValue(value), context.rank)
+        }
+      %%}
+
   util-publish-tls-settings:
     template: |
       {%- import "util-annotation-contexts" for IngressContext -%}
       {%- import "util-aws-lc" for HostCiphersProblem -%}
       {%- import "util-tls-wildcards" for HasTLSSettings, IsForWildcard, OwnHandshakeOptions -%}
       {%%
+        // For each option of a host, the namespace's oldest Ingress wins.
+        var publishHost = func(context IngressContext, host string) {
+          key, rank := context.ingress.metadata.namespace + " " + host, context.rank
+          shared.Publish("tls-settings", key, true)
+          shared.PublishRanked("tls-settings-ages", host, rank, rank)
+          for name, value := range OwnHandshakeOptions(context.settings) {
+            if value and not context.settings.canary {
+              shared.PublishRanked("tls-options", key + " " + name, rank, value)
+            }
+          }
+        }
+
+        var publishWildcard = func(context IngressContext, wildcard string) {
+          ingress := context.ingress
+          // An Ingress that serves nothing sets the defaults of the hosts below its wildcard.
+          if ingress.spec.rules or ingress.spec.defaultBackend {
+            shared.Publish("tls-settings", wildcard, true)
+          }
+          if context.settings["auth-tls-secret"] {
+            shared.Publish("wildcards-with-ca", ingress.metadata.namespace + " " + wildcard, true)
+          }
+        }
+
+        // Tells the other Ingresses which hosts have TLS settings from this one.
         var PublishTLSSettings = func(context IngressContext) {
-          s, ingress, rank := context.settings, context.ingress, context.rank
+          s, ingress := context.settings, context.ingress
           if not HasTLSSettings(s) {
             return
           }
-          if capabilities.uses_aws_lc and (s["ssl-ciphers"] or s["ssl-ciphersuites"]) and renderMode == "admission" {
-            fail(sprint("Ingress ", ingress.metadata.namespace, "/", ingress.metadata.name, ": ", HostCiphersProblem))
+          id := ingress.metadata.namespace + "/" + ingress.metadata.name
+          setsCiphers := s["ssl-ciphers"] or s["ssl-ciphersuites"]
+          if capabilities.uses_aws_lc and setsCiphers and renderMode == "admission" {
+            fail("Ingress " + id + ": " + HostCiphersProblem)
           }
-          hosts := toSlice(ingress.spec.rules) | map(rule => tostring(rule.host))
-          shared.Publish("tls-settings", ingress.metadata.namespace + "/" + ingress.metadata.name, true)
-          for host in hosts {
-            shared.Publish("tls-settings", ingress.metadata.namespace + " " + host, true)
-            shared.PublishRanked("tls-settings-ages", host, rank, rank)
-            for name, value := range OwnHandshakeOptions(s) {
-              if value and not s.canary {
-                shared.PublishRanked("tls-options", join_key(" ", ingress.metadata.namespace, host, name), rank, value)
-              }
-            }
+          shared.Publish("tls-settings", id, true)
+          ruleHosts := ingress.spec.rules | map(rule => tostring(rule.host))
+          for host in ruleHosts {
+            publishHost(context, host)
           }
-          listed := toSlice(ingress.spec.tls) | flat_map(entry => toStringSlice(entry.hosts))
-          wildcards := append(hosts, listed...) | filter(each => hasPrefix(each, "*"))
-          for host in wildcards | filter(each => IsForWildcard(ingress, s, each)) {
-            // An Ingress that serves nothing sets the defaults of the hosts below its wildcard.
-            if ingress.spec.rules or ingress.spec.defaultBackend {
-              shared.Publish("tls-settings", host, true)
-            }
-            if s["auth-tls-secret"] {
-              shared.Publish("wildcards-with-ca", ingress.metadata.namespace + " " + host, true)
+          tlsHosts := ingress.spec.tls | flat_map(entry => toStringSlice(entry.hosts))
+          for host in append(ruleHosts, tlsHosts...) {
+            if hasPrefix(host, "*") and IsForWildcard(ingress, s, host) {
+              publishWildcard(context, host)
             }
           }
         }

@@ -1,3 +1,4 @@
+# Cross-origin resource sharing (CORS): lets scripts of other origins use the route.
 templatingSettings:
   extraContext:
     routeFeatures:
@@ -45,38 +46,53 @@ templatingSettings:
         doc: Seconds for which browsers may cache a preflight response.
 
 templateSnippets:
-  # Inherits: a, s
+  # Before access control, because preflight requests carry no credentials.
+  # Inherits: routeContext, s
   annotation-policy-160-cors:
     template: |
-      {%- import "util-route-headers" for CORS, CORSStep -%}
+      {%- import "util-cors-step" for BuildCORS -%}
       {%%-
-        if not s["cors-enable"] {
-          return
+        if s["cors-enable"] {
+          show BuildCORS(routeContext)
         }
-        origins := toStringSlice(s["cors-allow-origin"])
-        if isNil(s["cors-allow-origin"]) and not s["cors-allow-origin-regex"] {
-          origins = []string{"*"}
-        }
-        isNginx := a.sources["cors-enable"].library == "nginx-ingress" or s["nginx-compatible"]
-        isStatic := isNginx and not s["cors-allow-origin-regex"]
-        list := func(name string, otherwise string) []string {
-          // ingress-nginx sends a list as it was written.
-          origin := a.sources[name]
-          if isStatic and origin.setting == name and regex_search(tostring(origin.text), `^[-.\w*, ]+$`) {
-            return []string{origin.text}
-          }
-          return toStringSlice(s[name] | fallback(regexp(`\S+`).FindAll(otherwise, -1)))
-        }
-        headers := "Authorization Cache-Control Content-Type DNT If-Modified-Since Keep-Alive Range User-Agent"
-        show CORSStep(CORS{
-          Origins: origins,
-          OriginPattern: s["cors-allow-origin-regex"],
-          Methods: list("cors-allow-methods", "GET PUT POST DELETE PATCH OPTIONS"),
-          Headers: list("cors-allow-headers", headers + " X-Requested-With"),
-          ExposedHeaders: list("cors-expose-headers", ""),
-          // With credentials, echoing every origin would let any site read a signed-in user's data.
-          Credentials: s["cors-allow-credentials"] and (isStatic or origins not contains "*"),
-          IsStatic: isStatic,
-          MaxAge: s["cors-max-age"] | fallback(86400),
-        })
       -%%}
+
+  util-cors-step:
+    template: |
+      {%- import "util-annotation-contexts" for RouteContext -%}
+      {%- import "util-route-headers" for CORS, CORSStep -%}
+      {%%
+        const usualMethods = "GET PUT POST DELETE PATCH OPTIONS"
+        const usualHeaders = "Authorization Cache-Control Content-Type DNT If-Modified-Since Keep-Alive Range " +
+          "User-Agent X-Requested-With"
+
+        // Returns the step that answers preflight requests and adds the CORS headers.
+        var BuildCORS = func(context RouteContext) string {
+          s, sources := context.settings, context.annotations.sources
+          origins := toStringSlice(s["cors-allow-origin"])
+          if isNil(s["cors-allow-origin"]) and not s["cors-allow-origin-regex"] {
+            origins = []string{"*"}
+          }
+          // ingress-nginx sends "*" and each list as they were written, instead of echoing the request's values.
+          isNginx := sources["cors-enable"].library == "nginx-ingress" or s["nginx-compatible"]
+          isStatic := isNginx and not s["cors-allow-origin-regex"]
+          listOf := func(setting string, defaultWords string) []string {
+            source := sources[setting]
+            if isStatic and source.setting == setting and regex_search(source.text, `^[-.\w*, ]+$`) {
+              return []string{source.text}
+            }
+            return toStringSlice(s[setting] | fallback(regexp(`\S+`).FindAll(defaultWords, -1)))
+          }
+          return CORSStep(CORS{
+            Origins: origins,
+            OriginPattern: s["cors-allow-origin-regex"],
+            Methods: listOf("cors-allow-methods", usualMethods),
+            Headers: listOf("cors-allow-headers", usualHeaders),
+            ExposedHeaders: listOf("cors-expose-headers", ""),
+            // With credentials, echoing every origin would let any site read a signed-in user's data.
+            Credentials: s["cors-allow-credentials"] and (isStatic or origins not contains "*"),
+            IsStatic: isStatic,
+            MaxAge: s["cors-max-age"] | fallback(86400),
+          })
+        }
+      %%}

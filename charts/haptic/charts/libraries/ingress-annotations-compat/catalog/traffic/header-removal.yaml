@@ -1,3 +1,5 @@
+# Removes headers from requests and responses. Each removal runs before the hooks of headers.yaml, so those can set a
+# removed header again.
 templatingSettings:
   extraContext:
     annotationTypes:
@@ -19,39 +21,44 @@ templatingSettings:
         optional: true
         doc: Headers that clients do not get.
 
-# Each removal precedes the annotations that set headers, so those can replace a header.
 templateSnippets:
-  # Inherits: a, s
+  # Inherits: routeContext, s
   annotation-policy-140-remove-response-headers:
     template: |
+      {%- import "util-header-removal" for BuildHeaderRemoval -%}
       {%%-
-        if side := "response"; s["response-remove-header"] {
-          show render "annotation-remove-headers" inherit_context
+        if s["response-remove-header"] {
+          show BuildHeaderRemoval(routeContext, "response")
         }
       -%%}
 
-  # Inherits: a, s
+  # Inherits: routeContext, s
   annotation-policy-590-remove-request-headers:
     template: |
+      {%- import "util-header-removal" for BuildHeaderRemoval -%}
       {%%-
-        if side := "request"; s["request-remove-header"] {
-          show render "annotation-remove-headers" inherit_context
+        if s["request-remove-header"] {
+          show BuildHeaderRemoval(routeContext, "request")
         }
       -%%}
 
-  # Inherits: a, s, side
-  annotation-remove-headers:
+  util-header-removal:
     template: |
+      {%- import "util-annotation-contexts" for RouteContext -%}
       {%- import "util-annotations" for Invalid -%}
       {%- import "util-route-filters" for IsModifiableHeader -%}
       {%- import "util-route-headers" for Header, HeaderStep -%}
-      {%%-
-        setting := side + "-remove-header"
-        for name in toStringSlice(s[setting]) {
-          if not IsModifiableHeader(name) or toLower(name) == "host" {
-            Invalid(a, setting, "HTTP needs the header " + name + ". Remove it from the list")
-            return
+      {%%
+        // Returns a step for each listed header. `side` is "request" or "response".
+        var BuildHeaderRemoval = func(context RouteContext, side string) string {
+          setting, steps := side + "-remove-header", ""
+          for name in toStringSlice(context.settings[setting]) {
+            if not IsModifiableHeader(name) or toLower(name) == "host" {
+              Invalid(context.annotations, setting, "HTTP needs the header " + name + ". Remove it from the list")
+              break
+            }
+            steps += HeaderStep(Header{Operation: "remove", Side: side, Name: name})
           }
-          show HeaderStep(Header{Operation: "remove", Side: side, Name: name})
+          return steps
         }
-      -%%}
+      %%}

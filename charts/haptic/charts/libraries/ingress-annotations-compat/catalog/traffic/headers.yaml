@@ -1,3 +1,5 @@
+# Sets and adds headers of requests and responses. A parsed header is the list [NAME, VALUE]. A dialect adds a third
+# item if the value has variables.
 templatingSettings:
   extraContext:
     routeFeatures:
@@ -56,15 +58,16 @@ _policySchema:
   requestID.header: {description: The default is X-Request-ID.}
 
 templateSnippets:
-  # These come before access control, so that rejections carry the headers too.
-  # Inherits: a, s
+  # Prints the steps that change responses. They come before access control, so that rejections carry the headers too.
+  # Inherits: routeContext, s
   annotation-policy-150-response-headers:
     template: |
+      {%- import "util-annotation-contexts" for RouteContext -%}
       {%- import "util-annotation-references" for ConfigMapHeaders -%}
       {%- import "util-annotation-values" for Unquote -%}
       {%- import "util-route-headers" for Header, HeaderStep, ResponseRewriteStep -%}
       {%%-
-        for name, value := range ConfigMapHeaders(a, "response-headers-configmap") {
+        for name, value := range ConfigMapHeaders(routeContext.annotations, "response-headers-configmap") {
           show HeaderStep(Header{Operation: "set", Side: "response", Name: name, Value: value})
         }
         for _, header := range s["response-set-header"] {
@@ -81,7 +84,9 @@ templateSnippets:
           show HeaderStep(Header{Operation: "add", Side: "success", Name: header[0], Value: header[1]})
         }
         for attribute in []string{"domain", "path"} | filter(each => s["response-cookie-" + each]) {
-          if pair := regexp(` +`).Split(tostring(s["response-cookie-" + attribute]), 2); len(pair) == 2 {
+          // The value is "OLD NEW", or "off".
+          pair := regexp(` +`).Split(tostring(s["response-cookie-" + attribute]), 2)
+          if len(pair) == 2 {
             show ResponseRewriteStep("cookie_" + attribute, Unquote(pair[0]), Unquote(pair[1]))
           }
         }
@@ -90,14 +95,17 @@ templateSnippets:
         }
       -%%}
 
-  # Inherits: a, s
+  # Prints the steps that change the request for the pod. Access checks have seen the client's own headers by then.
+  # Inherits: routeContext, s
   annotation-policy-600-request-headers:
     template: |
+      {%- import "util-annotation-contexts" for RouteContext -%}
       {%- import "util-annotations" for Invalid, Rule -%}
       {%- import "util-route-headers" for ForwardedForStep, Header, HeaderStep, RequestIDStep -%}
       {%%-
         if toSlice(s["request-add-header"]) | filter(header => toLower(header[0]) == "host") {
-          Invalid(a, "request-add-header", "a request has only one Host. Set that header instead")
+          problem := "a request has only one Host. Set that header instead"
+          Invalid(routeContext.annotations, "request-add-header", problem)
         }
         for operation in []string{"set", "add"} {
           for _, header := range s["request-" + operation + "-header"] {
@@ -106,10 +114,10 @@ templateSnippets:
             })
           }
         }
-        names := map[string]string{
+        headerOfSetting := map[string]string{
           "set-host": "Host", "x-forwarded-prefix": "X-Forwarded-Prefix", "backend-connection-header": "Connection",
         }
-        for setting, name := range names {
+        for setting, name := range headerOfSetting {
           if s[setting] {
             show HeaderStep(Header{Operation: "set", Side: "request", Name: name, Value: s[setting], IsTemplate: true})
           }

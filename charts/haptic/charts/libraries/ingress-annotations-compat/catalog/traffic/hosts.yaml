@@ -1,4 +1,5 @@
-# Routes and certificates that annotations add. Their rank starts with "~", so a rule of any Ingress wins over them.
+# Further host names of an Ingress: aliases, which serve its paths, and hosts that redirect to it.
+# The rank of these routes starts with "~", which sorts last, so a rule of any Ingress wins over them.
 templatingSettings:
   extraContext:
     routeFeatures:
@@ -31,16 +32,16 @@ templateSnippets:
     template: |
       {%%
         // The hosts that redirect to this one.
-        var RedirectingHosts = func(s any, host string) []string {
-          hosts := toStringSlice(s["redirect-from"])
+        var RedirectingHosts = func(settings any, host string) []string {
+          hosts := toStringSlice(settings["redirect-from"])
           if host == "" or hasPrefix(host, "*") {
             return nil
           }
-          if not s["apex-www-redirect"] {
+          if not settings["apex-www-redirect"] {
             return hosts
           }
           if hasPrefix(host, "www.") {
-            return append(hosts, host[4:])
+            return append(hosts, trimPrefix(host, "www."))
           }
           return append(hosts, "www." + host)
         }
@@ -52,50 +53,62 @@ templateSnippets:
       {%- import "util-annotation-contexts" for RouteContext -%}
       {%- import "util-annotation-hosts" for RedirectingHosts -%}
       {%- import "util-route-paths" for Redirect, RedirectStep, RootRedirectStep -%}
+      {%- import "util-route-records" for RouteView -%}
       {%%
+        // Publishes a copy of the route for each alias.
         var PublishAliases = func(context RouteContext) {
-          s, ingress, route, rank := context.settings, context.ingress, context.route, context.rank
+          s, ingress, route := context.settings, context.ingress, context.route
           for alias in toStringSlice(s["host-alias"]) {
-            _ = PublishRoute(ingress, merge(route, map[string]any{"host": alias}), "~" + rank)
+            _ = PublishRoute(ingress, merge(route, RouteView{host: alias}), "~" + context.rank)
           }
           // An expression competes with the rules that have no host.
           if pattern := s["host-alias-regex"]; pattern {
-            _ = PublishRoute(ingress, merge(route, map[string]any{"host": "", "hostPattern": pattern}), rank)
+            _ = PublishRoute(ingress, merge(route, RouteView{host: "", hostPattern: pattern}), context.rank)
           }
         }
 
-        var publishRedirects = func(context RouteContext) {
-          s, ingress, route, rank := context.settings, context.ingress, context.route, context.rank
-          catchAll := func(name string, steps string) {
-            id := join_key("/", toLower(ingress.kind), ingress.metadata.namespace, ingress.metadata.name, "default")
-            other := map[string]any{"id": id, "host": name, "path": "/", "match": "default", "policy": steps}
-            _ = PublishRoute(ingress, merge(other, map[string]any{"backend": "default_backend"}), "~" + rank)
-          }
-          for other in RedirectingHosts(s, route.host) {
+        // Publishes a route that runs `steps` for the paths of the host that no rule matches.
+        var publishCatchAll = func(context RouteContext, host string, steps string) {
+          ingress := context.ingress
+          id := join_key("/", toLower(ingress.kind), ingress.metadata.namespace, ingress.metadata.name, "default")
+          route := RouteView{id: id, host: host, path: "/", match: "default", policy: steps, backend: "default_backend"}
+          _ = PublishRoute(ingress, route, "~" + context.rank)
+        }
+
+        // Redirects the other host names to the route's.
+        var publishHostRedirects = func(context RouteContext) {
+          host := context.route.host
+          for other in RedirectingHosts(context.settings, host) {
             // Two hosts of one Ingress would redirect to each other.
-            if not (toSlice(ingress.spec.rules) | filter(rule => rule.host == other)) {
-              location := "$scheme://" + route.host + "$host_port$request_uri"
-              status := s["redirect-from-code"] | fallback(308)
-              catchAll(other, RedirectStep(Redirect{Status: status, Location: location}))
+            if context.ingress.spec.rules | filter(rule => rule.host == other) {
+              continue
             }
+            status := context.settings["redirect-from-code"] | fallback(308)
+            location := "$scheme://" + host + "$host_port$request_uri"
+            publishCatchAll(context, other, RedirectStep(Redirect{Status: status, Location: location}))
           }
-          steps := ""
+        }
+
+        // Applies root-redirect and default-backend-redirect to the paths of the route's host that have no rule.
+        var publishDefaultRedirects = func(context RouteContext) {
+          s, host, steps := context.settings, context.route.host, ""
           // The implicit root of ingress-nginx has this step already.
-          isCovered := context.annotations.sources["root-redirect"].library == "nginx-ingress" and route.host != ""
-          if s["root-redirect"] and (not isCovered or s["default-backend-redirect"]) {
+          hasRootStep := context.annotations.sources["root-redirect"].library == "nginx-ingress" and host != ""
+          if s["root-redirect"] and (not hasRootStep or s["default-backend-redirect"]) {
             steps += RootRedirectStep(s["root-redirect"])
           }
           if location := s["default-backend-redirect"]; location {
             steps += RedirectStep(Redirect{Status: s["default-backend-redirect-code"], Location: location})
           }
           if steps != "" {
-            catchAll(route.host, steps)
+            publishCatchAll(context, host, steps)
           }
         }
 
         // Publishes the routes of the host's aliases, and those that only redirect.
         var PublishOtherHosts = func(context RouteContext) {
           PublishAliases(context)
-          publishRedirects(context)
+          publishHostRedirects(context)
+          publishDefaultRedirects(context)
         }
       %%}

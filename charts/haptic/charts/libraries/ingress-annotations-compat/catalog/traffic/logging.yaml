@@ -1,3 +1,4 @@
+# What the access log records about a route's requests.
 templatingSettings:
   extraContext:
     routeFeatures:
@@ -31,6 +32,7 @@ _policySchema:
   accessLog.captureLength: {description: Bytes per value. The default is 128.}
 
 templateSnippets:
+  # Turns the route's log off, or prints the step that captures parts of the request. Each Rule is shared by all routes.
   # Inherits: route, s
   annotation-policy-050-logging:
     template: |

@@ -1,3 +1,5 @@
+# Answers without contacting a pod: the redirect to HTTPS, redirects to a given URL, and fixed responses.
+# url-redirects.yaml has the redirects that keep parts of the request's URL.
 templatingSettings:
   extraContext:
     routeFeatures:
@@ -103,45 +105,41 @@ _policySchema:
   fixedResponse.body: {description: The default is a standard page., minLength: 1, maxLength: 6000}
 
 templateSnippets:
-  # Inherits: ingress, options, rank, route, s
+  # Decides whether plain HTTP is redirected, before any guard can ask for credentials. It also applies HSTS.
+  # Inherits: ingress, options, route, routeContext, s
   annotation-policy-100-https:
     template: |
       {%- import "ingress-certificates" for HasTLS -%}
       {%- import "util-annotations" for Flag -%}
-      {%- import "util-escape" for MapValue -%}
-      {%- import "util-publish" for MapEntry -%}
+      {%- import "util-hsts-setting" for ApplyHSTS -%}
       {%- import "util-route-paths" for HTTPSRedirectStep -%}
+      {%- import "util-route-records" for RouteView -%}
       {%%-
-        redirect := route.flags contains "https-redirect"
-        if not isNil(coalesce(s["https-redirect"], s["https-redirect-tls-hosts"])) {
-          redirect = s["https-redirect"]
-          if s["https-redirect-tls-hosts"] {
-            redirect = redirect or options.hostHasTLS or HasTLS(ingress, route.host)
-          }
+        // The flag has the operator's default, which either setting overrides.
+        redirects := route.flags contains "https-redirect"
+        route.flags = toStringSlice(route.flags) | reject(flag => flag == "https-redirect")
+        if not isNil(s["https-redirect"]) or not isNil(s["https-redirect-tls-hosts"]) {
+          redirects = s["https-redirect"]
         }
-        route["flags"] = toStringSlice(route.flags) | reject(flag => flag == "https-redirect")
-        if redirect and (s["https-redirect-code"] or s["https-redirect-port"]) {
+        if s["https-redirect-tls-hosts"] and not redirects {
+          redirects = options.hostHasTLS or HasTLS(ingress, route.host)
+        }
+
+        // The flag redirects with the operator's status and port. Others need a step.
+        if redirects and (s["https-redirect-code"] or s["https-redirect-port"]) {
+          status := s["https-redirect-code"] | fallback(extraContext.sslRedirect.code)
           port := toint(s["https-redirect-port"] | fallback(extraContext.publicPorts.https))
-          show HTTPSRedirectStep(s["https-redirect-code"] | fallback(extraContext.sslRedirect.code), port)
-        } else if redirect {
+          show HTTPSRedirectStep(status, port)
+        } else if redirects {
           Flag(route, "https-redirect")
         }
 
         if not isNil(s.hsts) {
-          Flag(route, "hsts")
-        }
-        if s.hsts {
-          value := "max-age=" + dig_string(s, extraContext.hsts.maxAge, "hsts-max-age")
-          if s["hsts-include-subdomains"] | fallback(extraContext.hsts.includeSubdomains) {
-            value += "; includeSubDomains"
-          }
-          if s["hsts-preload"] | fallback(extraContext.hsts.preload) {
-            value += "; preload"
-          }
-          MapEntry("hsts.map", route.id, MapValue(value), rank)
+          ApplyHSTS(routeContext)
         }
       -%%}
 
+  # Prints the steps that answer a request after the guards have admitted it. The first that applies wins.
   # Inherits: s
   annotation-policy-500-redirects:
     template: |

@@ -1,3 +1,4 @@
+# Rewrites the path that pods get. headers.yaml applies the settings for cookies and redirects of responses.
 templatingSettings:
   extraContext:
     routeFeatures:
@@ -67,38 +68,56 @@ _policySchema:
   responseRewrites.location.to: {minLength: 1, maxLength: 1024}
 
 templateSnippets:
-  # Inherits: path, route, s
+  # Prints the steps that change the path.
+  # Inherits: routeContext, s
   annotation-policy-700-rewrites:
     template: |
+      {%- import "util-annotation-contexts" for RouteContext -%}
       {%- import "util-expressions" for ToPCRE -%}
-      {%- import "util-names" for NormalizePath -%}
-      {%- import "util-route-paths" for GroupsStep, ReplacePrefixStep, Rewrite, RewriteStep -%}
+      {%- import "util-prefix-rewrite" for BuildPrefixRewrite -%}
+      {%- import "util-route-paths" for GroupsStep, Rewrite, RewriteStep -%}
       {%%-
-        if route.pattern and regex_search(toJSON(s), `\$\{?\d`) {
-          show GroupsStep(route.pattern)
+        // Any setting may use the groups of an expression path, as $1 or ${1}.
+        pattern := routeContext.route.pattern
+        if pattern != "" and regex_search(toJSON(s), `\$\{?\d`) {
+          show GroupsStep(pattern)
         }
-        for _, rewrite := range s["path-rewrite"] {
-          show RewriteStep(Rewrite{Pattern: ToPCRE(rewrite[0]), Target: rewrite[1]})
+        for _, pair := range s["path-rewrite"] {
+          show RewriteStep(Rewrite{Pattern: ToPCRE(pair[0]), Target: pair[1]})
         }
-        target := tostring(s["prefix-rewrite"])
-        if target == "" {
-          return
-        }
-        if route.pattern and target contains `\` {
-          target = regexp(`\\(\d)`).ReplaceAll(target, "$${$1}")
-          show RewriteStep(Rewrite{Pattern: "^(?:" + route.pattern + ")", Target: target})
-          return
-        }
-        prefix := "(?i)" + sanitize_regex(trimSuffix(NormalizePath(path.path), "/"))
-        if route.pattern and not route.isBegin {
-          prefix = "(?:" + route.pattern + ")"
-        }
-        target = regexp(`\\\d`).ReplaceAll(target, "")
-        if route.match == "prefix" and not hasSuffix(target, "/") and not s["path-rewrite"] {
-          show ReplacePrefixStep(NormalizePath(path.path), target)
-        } else if hasSuffix(target, "/") {
-          show RewriteStep(Rewrite{Pattern: prefix + "/?", Target: target, KeepRest: true})
-        } else {
-          show RewriteStep(Rewrite{Pattern: prefix, Target: target, KeepRest: true})
+        if target := tostring(s["prefix-rewrite"]); target != "" {
+          show BuildPrefixRewrite(routeContext, target)
         }
       -%%}
+
+  util-prefix-rewrite:
+    template: |
+      {%- import "util-annotation-contexts" for RouteContext -%}
+      {%- import "util-names" for NormalizePath -%}
+      {%- import "util-route-paths" for ReplacePrefixStep, Rewrite, RewriteStep -%}
+      {%%
+        // Returns the step that replaces the matched part of the path with `target`.
+        var BuildPrefixRewrite = func(context RouteContext, target string) string {
+          route := context.route
+          // A target with groups, such as /v2/\1, replaces the whole path.
+          if route.pattern and target contains `\` {
+            target = regexp(`\\(\d)`).ReplaceAll(target, "$${$1}")
+            return RewriteStep(Rewrite{Pattern: "^(?:" + route.pattern + ")", Target: target})
+          }
+          // Other paths have no groups.
+          target = regexp(`\\\d`).ReplaceAll(target, "")
+          prefix, endsWithSlash := NormalizePath(context.path.path), hasSuffix(target, "/")
+          if route.match == "prefix" and not endsWithSlash and not context.settings["path-rewrite"] {
+            return ReplacePrefixStep(prefix, target)
+          }
+          pattern := "(?i)" + sanitize_regex(trimSuffix(prefix, "/"))
+          if route.pattern and not route.isBegin {
+            pattern = "(?:" + route.pattern + ")"
+          }
+          // The rest of the path must not add a second slash.
+          if endsWithSlash {
+            pattern += "/?"
+          }
+          return RewriteStep(Rewrite{Pattern: pattern, Target: target, KeepRest: true})
+        }
+      %%}

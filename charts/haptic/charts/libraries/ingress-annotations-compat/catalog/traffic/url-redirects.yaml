@@ -1,3 +1,4 @@
+# Redirects to the request's own URL, with another scheme, host, port or path.
 templatingSettings:
   extraContext:
     annotationSettings:
@@ -67,6 +68,7 @@ templateSnippets:
         }
       -%%}
 
+  # All other redirects follow the guards.
   # Inherits: routeContext, s
   annotation-policy-510-redirect:
     template: |
