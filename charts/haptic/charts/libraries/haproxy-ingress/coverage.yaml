@@ -1,4 +1,5 @@
-# docs/reference/annotation-rules.md describes the fields. An empty entry is supported and sets the setting of its name.
+# Maps the annotations of HAProxy Ingress to HAPTIC's settings.
+# An empty entry is supported and sets the setting of its name. docs/reference/annotation-rules.md describes the fields.
 templatingSettings:
   extraContext:
     annotationDialects:
@@ -17,6 +18,7 @@ templatingSettings:
         trueWords: [t, "1"]
         falseWords: [f, "0"]
         annotations:
+          # Backends
           timeout-connect: &service {service: true}
           timeout-server: *service
           timeout-server-fin: *service
@@ -75,6 +77,7 @@ templatingSettings:
           config-defaults: *snippet
           config-global: *snippet
 
+          # Requests and responses
           path-type:
             status: different
             note: "The default is begin for `haproxyIngress.classes`, and else prefix. The longest path wins whatever
@@ -181,6 +184,7 @@ templatingSettings:
           cors-allow-credentials: {}
           cors-max-age: {}
 
+          # Access control
           allowlist-source-range: {}
           denylist-source-range: {}
           whitelist-source-range: {setting: allowlist-source-range, yields: true}
@@ -222,6 +226,7 @@ templatingSettings:
           auth-tls-error-page: {status: different, note: An untrusted certificate fails the handshake instead.}
           auth-tls-cert-header: {}
 
+          # Not supported
           waf:
             feature: waf
             status: unsupported

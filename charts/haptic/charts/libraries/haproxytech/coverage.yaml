@@ -1,4 +1,5 @@
-# docs/reference/annotation-rules.md describes the fields. An empty entry is supported and sets the setting of its name.
+# Maps the annotations of the HAProxy Kubernetes Ingress Controller to HAPTIC's settings.
+# An empty entry is supported and sets the setting of its name. docs/reference/annotation-rules.md describes the fields.
 templatingSettings:
   extraContext:
     annotationDialects:
@@ -14,6 +15,7 @@ templatingSettings:
         trueWords: [enabled, "on", t, "1"]
         falseWords: [disabled, "off", f, "0"]
         annotations:
+          # Access control
           allow-list:
             setting: allowlist-source-range
             expands: pattern-files
@@ -40,6 +42,7 @@ templatingSettings:
             expands: pattern-files
             doc: "These clients are not limited. `patterns/NAME` reads `haproxytech.patternFiles`."
 
+          # Requests and responses
           cors-enable:
             status: different
             defaults: {cors-allow-methods: ["*"], cors-allow-headers: ["*"], cors-max-age: 5}
@@ -95,6 +98,7 @@ templatingSettings:
             note: "HTTP is redirected. On a Service, it needs `/` as the host's only path. The other controller has
               ignored it there since 1.8: remove it to keep decrypting."
 
+          # Backends
           load-balance: {service: true, status: different, note: Hashing is consistent. rdp-cookie is invalid.}
           check:
             service: true
@@ -166,6 +170,7 @@ templatingSettings:
           timeout-tunnel: *global
           timeout-server-fin: *global
 
+          # Not supported
           cors-respond-to-options:
             feature: cors
             status: unsupported

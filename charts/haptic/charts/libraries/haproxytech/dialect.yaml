@@ -1,3 +1,4 @@
+# The behavior of the HAProxy Kubernetes Ingress Controller that the table in coverage.yaml cannot express.
 templatingSettings:
   extraContext:
     haproxytech:
@@ -5,6 +6,7 @@ templatingSettings:
       classes: []
 
 templateSnippets:
+  # Converts the values that have another form in that controller to HAPTIC's settings.
   # Inherits: a, s
   annotation-dialect-500-haproxytech:
     template: |
@@ -12,24 +14,31 @@ templateSnippets:
       {%- import "util-annotations" for Derive, Invalid -%}
       {%- import "util-expressions" for ToPCRE -%}
       {%%-
-        if origin := s | dig_string("*", "cors-origin-pattern"); origin != "*" {
-          if IsRegex(origin) {
-            Derive(a, "cors-origin-pattern", "cors-allow-origin-regex", ToPCRE(origin))
+        annotations := a
+        // Its cors-allow-origin is "*", which is HAPTIC's default, or an expression.
+        if pattern := dig_string(s, "*", "cors-origin-pattern"); pattern != "*" {
+          if IsRegex(pattern) {
+            Derive(annotations, "cors-origin-pattern", "cors-allow-origin-regex", ToPCRE(pattern))
           } else {
-            Invalid(a, "cors-origin-pattern", "the value is invalid. Use * or a regular expression")
+            Invalid(annotations, "cors-origin-pattern", "the value is invalid. Use * or a regular expression")
           }
         }
-        if time := s["cors-max-duration"]; time {
-          Derive(a, "cors-max-duration", "cors-max-age", toint(time) / 1000)
+
+        if milliseconds := s["cors-max-duration"]; milliseconds {
+          Derive(annotations, "cors-max-duration", "cors-max-age", toint(milliseconds) / 1000)
         }
-        if target := tostring(s["request-redirect"]); regex_search(target, `^(https?://)?[-.\w]+(:\d+)?$`) {
+
+        // Its request-redirect is [SCHEME://]HOST[:PORT], and keeps the rest of the URL.
+        target := tostring(s["request-redirect"])
+        if regex_search(target, `^(https?://)?[-.\w]+(:\d+)?$`) {
           if target not contains "://" {
             target = "$scheme://" + target
           }
-          Derive(a, "request-redirect", "temporary-redirect", target + "$request_uri")
-          Derive(a, "request-redirect", "temporary-redirect-code", 302)
+          Derive(annotations, "request-redirect", "temporary-redirect", target + "$request_uri")
+          Derive(annotations, "request-redirect", "temporary-redirect-code", 302)
         } else if target != "" {
-          Invalid(a, "request-redirect", "the value is invalid. Use a host, optionally with a scheme and port")
+          problem := "the value is invalid. Use a host, optionally with a scheme and port"
+          Invalid(annotations, "request-redirect", problem)
         }
       -%%}
 
@@ -39,6 +48,8 @@ templateSnippets:
   ingress-claim-600-haproxytech:
     template: |
       {%- import "util-annotation-class" for ClassName -%}
+      {%- import "util-ingress-records" for IngressOptions -%}
+      {%- import "util-route-records" for RouteView -%}
       {%%-
         hasOwnType := options.annotations.settings["path-type"]
         if route.match != "prefix" or path.pathType != "ImplementationSpecific" or hasOwnType {
@@ -47,7 +58,8 @@ templateSnippets:
         sources, dialects := options.annotations.sources, keys(extraContext.annotationDialects)
         isOnlyDialect := dialects not contains "nginx-ingress" and dialects not contains "haproxy-ingress"
         hasClass := toStringSlice(extraContext.haproxytech.classes) contains ClassName(ingress)
-        if isOnlyDialect or hasClass or keys(sources) | filter(setting => sources[setting].library == "haproxytech") {
-          route["match"] = "string-prefix"
+        hasAnnotations := keys(sources) | filter(setting => sources[setting].library == "haproxytech")
+        if isOnlyDialect or hasClass or hasAnnotations {
+          route.match = "string-prefix"
         }
       -%%}

@@ -1,3 +1,4 @@
+# Pattern files: lists of addresses that the operator keeps, and that annotations name as patterns/NAME.
 templatingSettings:
   extraContext:
     haproxytech:
@@ -7,6 +8,7 @@ templatingSettings:
       haproxytech.patternFiles: {open: true}
 
 templateSnippets:
+  # Rejects a configuration with a file that is not text.
   features-040-check-haproxytech-pattern-files:
     template: |
       {%%-
@@ -17,43 +19,62 @@ templateSnippets:
         }
       -%%}
 
-  # Replaces patterns/NAME in an address list with the lines of that file. A file may serve another purpose, so its
-  # lines are checked only here.
   # Inherits: entry
   annotation-expand-500-haproxytech-pattern-files:
     template: |
-      {%- import "util-names" for IsCIDR -%}
+      {%- import "util-haproxytech-pattern-files" for ExpandPatternFiles -%}
       {%%-
-        if entry.expands != "pattern-files" or entry.text not contains "patterns/" {
-          return
+        if entry.expands == "pattern-files" and entry.text contains "patterns/" {
+          ExpandPatternFiles(entry)
         }
-        const setting = "extraContext.haproxytech.patternFiles"
-        networks := []string{}
-        for word in regexp(`[^,\s]+`).FindAll(entry.text, -1) {
-          name := trimPrefix(word, "patterns/")
-          if name == word {
-            networks = append(networks, word)
-            continue
-          }
+      -%%}
+
+  util-haproxytech-pattern-files:
+    template: |
+      {%- import "util-annotation-records" for Origin -%}
+      {%- import "util-names" for IsCIDR -%}
+      {%%
+        // Returns the file's networks, or else its problem. A file may serve another purpose, so it is checked only
+        // when an address list names it.
+        var readNetworks = func(name string) ([]string, string) {
+          const setting = "extraContext.haproxytech.patternFiles"
           file := extraContext.haproxytech.patternFiles[name]
           if isNil(file) {
-            entry["problem"] = "there is no pattern file " + toJSON(abbreviate(name, 100)) + ". Add it to " + setting
-            return
+            return nil, "there is no pattern file " + toJSON(abbreviate(name, 100)) + ". Add it to " + setting
           }
-          for i, line := range split(tostring(file), "\n") {
-            if line = strip(line); line == "" or hasPrefix(line, "#") {
+          networks := []string{}
+          for position, line := range split(tostring(file), "\n") {
+            line = strip(line)
+            if line == "" or hasPrefix(line, "#") {
               continue
             }
             if not IsCIDR(line) {
-              entry["problem"] = sprintf("line %d of %s.%s is no IP address or CIDR. Correct it", i + 1, setting, name)
-              return
+              return nil, sprintf("line %d of %s.%s is no IP address or CIDR. Correct it", position + 1, setting, name)
             }
             networks = append(networks, line)
           }
+          return networks, ""
         }
-        if not networks {
-          // An empty file lists nobody, as does a list with only an exception.
-          networks = []string{"!0.0.0.0/0"}
+
+        // Replaces each patterns/NAME in entry.text with the lines of that file, or sets entry.problem.
+        var ExpandPatternFiles = func(entry Origin) {
+          networks := []string{}
+          for word in regexp(`[^,\s]+`).FindAll(entry.text, -1) {
+            if not hasPrefix(word, "patterns/") {
+              networks = append(networks, word)
+              continue
+            }
+            listed, problem := readNetworks(trimPrefix(word, "patterns/"))
+            if problem != "" {
+              entry.problem = problem
+              return
+            }
+            networks = append(networks, listed...)
+          }
+          if not networks {
+            // An empty file lists nobody, as does a list with only an exception.
+            networks = []string{"!0.0.0.0/0"}
+          }
+          entry.text = join(networks, ",")
         }
-        entry["text"] = join(networks, ",")
-      -%%}
+      %%}

@@ -1,5 +1,6 @@
-# catalog.generated.yaml gives each setting of the catalog an annotation of its name. These entries add to that.
-# The fields are described in docs/reference/annotation-rules.md.
+# HAPTIC's own annotations, haproxy-haptic.org/NAME. catalog.generated.yaml gives each setting of the catalog an
+# annotation of its name. These entries add to that, mostly advice for names that are not supported.
+# docs/reference/annotation-rules.md describes the fields.
 templatingSettings:
   extraContext:
     annotationDialects:
@@ -45,28 +46,12 @@ templatingSettings:
           hmac-signed-string: *external
           consumer-groups-secret: *external
           allowed-consumer-groups: *external
-          request-schema-configmap:
+          request-schema-configmap: &schema
             feature: request-checks
             status: unsupported
             security: true
             note: Check this in the application or with auth-url.
-          request-schema-secret:
-            feature: request-checks
-            status: unsupported
-            security: true
-            note: Check this in the application or with auth-url.
-          request-schema-content-types:
-            feature: request-checks
-            status: unsupported
-            security: true
-            note: Check this in the application or with auth-url.
-          request-schema-fail-open:
-            feature: request-checks
-            status: unsupported
-            security: true
-            note: Check this in the application or with auth-url.
-          request-schema-max-body-size:
-            feature: request-checks
-            status: unsupported
-            security: true
-            note: Check this in the application or with auth-url.
+          request-schema-secret: *schema
+          request-schema-content-types: *schema
+          request-schema-fail-open: *schema
+          request-schema-max-body-size: *schema

@@ -28,19 +28,22 @@ templatingSettings:
             note: Serve the pages from a Service, and use default-backend and custom-errors.
 
 templateSnippets:
+  # Translates Go HAPTIC's spelling of a value, such as url_param(id), before the value is parsed.
   # Inherits: entry
   annotation-expand-500-go-values:
     template: |
+      {%- import "util-annotation-records" for Origin -%}
       {%%-
         if entry.expands != "go" {
           return
         }
+        // For each setting, patterns and their replacements.
         spellings := map[string]map[string]string{
           "load-balance": {`^url_param\((.+)\)$`: "url_param $1"},
           "proxy-protocol": {`^proxy$`: "v1", `^proxy-v`: "v"},
           "retry-on": {`\bhttp_(\d)`: "$1"},
         }
-        for pattern, replacement := range spellings[tostring(entry.setting)] {
-          entry["text"] = regexp(pattern).ReplaceAll(entry.text, replacement)
+        for pattern, replacement := range spellings[entry.setting] {
+          entry.text = regexp(pattern).ReplaceAll(entry.text, replacement)
         }
       -%%}

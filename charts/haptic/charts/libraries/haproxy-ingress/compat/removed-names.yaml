@@ -1,0 +1,5 @@
+# Snippets of earlier releases, with their successors.
+templatingSettings:
+  extraContext:
+    removedSnippets:
+      haproxy-ingress-begin: util-haproxy-ingress-begin
