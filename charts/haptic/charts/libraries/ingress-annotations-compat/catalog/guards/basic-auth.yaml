@@ -68,6 +68,7 @@ templateSnippets:
       {%- import "util-annotation-records" for Annotations -%}
       {%- import "util-annotation-references" for UnusableSecret -%}
       {%- import "util-annotations" for Unresolved -%}
+      {%- import "util-password-records" for UserlistRequest -%}
       {%- import "util-password-secrets" for PasswordSecret, PasswordSummary -%}
       {%- import "util-route-credentials" for CredentialList, RequestUserlist -%}
       {%- import "util-route-owner" for OwnerID -%}
@@ -92,12 +93,12 @@ templateSnippets:
           var users PasswordSummary = shared.Call("route-data-110-password-summary", source)
           if users.needsCrypt {
             // The userlist calls these functions itself, so that this route does not depend on the hashes.
-            readers := map[string]any{"function": "route-data-100-passwords", "props": source}
+            request := UserlistRequest{function: "route-data-100-passwords", props: source}
             if not source.isMap {
-              readers["locate"] = "route-data-120-password-lines"
+              request.locate = "route-data-120-password-lines"
             }
             owner := OwnerID(annotations.kind, annotations.object)
-            RequestUserlist(users.id, CredentialList{Source: users.source, Owner: owner, Rank: rank}, readers)
+            RequestUserlist(users.id, CredentialList{Source: users.source, Owner: owner, Rank: rank}, request)
           }
           reportProblems(annotations, source, users)
           return users.id
