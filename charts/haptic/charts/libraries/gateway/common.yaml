@@ -1,7 +1,9 @@
+# What all parts of the library use: conditions, object keys, references and their permissions.
 templateSnippets:
   util-gateway:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
+      {%- import "util-gateway-grant-records" -%}
       {%- import "util-gateway-managed-class" for HasManagedClass -%}
       {%- import "util-gateway-records" -%}
       {%- import "util-served-classes" for ServedClass -%}
@@ -9,15 +11,17 @@ templateSnippets:
         const Group = "gateway.networking.k8s.io"
         const SharedClassLabel = "haproxy-haptic.org/shared-address"
 
+        // The cause of a false condition.
         var Problem = func(reason string, message string) Fault {
           return Fault{reason: reason, message: abbreviate(message, 1024)}
         }
 
-        // The status writer fills in lastTransitionTime.
+        // A status condition. The status writer fills in lastTransitionTime.
         var TrueCondition = func(object KubeObject, name string, reason string, message string) any {
           return condition(name, "True", reason, message, object.metadata.generation, "")
         }
 
+        // A status condition that is true unless there is a problem.
         var Condition = func(object KubeObject, name string, problem Fault) any {
           if problem {
             return condition(name, "False", problem.reason, problem.message, object.metadata.generation, "")
@@ -25,6 +29,7 @@ templateSnippets:
           return TrueCondition(object, name, name, "")
         }
 
+        // KIND/NAMESPACE/NAME.
         var ObjectKey = func(object KubeObject) string {
           return object.kind + "/" + object.metadata.namespace + "/" + object.metadata.name
         }
@@ -32,21 +37,23 @@ templateSnippets:
         // A reference with its defaults applied.
         type Reference struct { Group, Kind, Namespace, Name string }
 
+        // Reads a reference in the object `from`. `group` and `kind` are the defaults.
         var ReadReference = func(from KubeObject, ref ObjectRef, group string, kind string) Reference {
           ownNamespace := fallback(ref.namespace, from.metadata.namespace)
           return Reference{fallback(ref.group, group), fallback(ref.kind, kind), ownNamespace, ref.name}
         }
 
+        // The ObjectKey of the reference's target.
         var ReferenceKey = func(ref Reference) string {
           return ref.Kind + "/" + ref.Namespace + "/" + ref.Name
         }
 
-        // "" without the shared-address library.
+        // The GatewayClass of the shared address, or "" without the shared-address library.
         var SharedClassName = func() string {
           return extraContext | dig_string("", "sharedAddress", "className")
         }
 
-        // A Gateway that was served stays ours while its class does not exist.
+        // Whether this controller serves the Gateway. One that was served stays ours while its class does not exist.
         var IsOurs = func(gateway GatewayObject) bool {
           name := gateway.spec.gatewayClassName
           var class any = resources.gatewayClasses.GetSingle(name)
@@ -56,14 +63,15 @@ templateSnippets:
           return class.spec.controllerName == extraContext.gatewayClass.controllerName
         }
 
-        var grants = func(grant any, from KubeObject, to Reference) bool {
-          sources := toSlice(grant.spec.from) | filter(f => f.group == Group and f.kind == from.kind)
-          sources = sources | filter(f => f.namespace == from.metadata.namespace)
-          targets := toSlice(grant.spec.to) | filter(t => tostring(t.group) == to.Group and t.kind == to.Kind)
-          targets = targets | filter(t => not t.name or t.name == to.Name)
+        var grants = func(grant ReferenceGrant, from KubeObject, to Reference) bool {
+          sources := grant.spec.from | filter(each => each.group == Group and each.kind == from.kind)
+          sources = sources | filter(each => each.namespace == from.metadata.namespace)
+          targets := grant.spec.to | filter(each => each.group == to.Group and each.kind == to.Kind)
+          targets = targets | filter(each => not each.name or each.name == to.Name)
           return sources and targets
         }
 
+        // A problem if a reference to another namespace has no ReferenceGrant.
         // Check this before reading the target, so that a status does not reveal what exists in another namespace.
         var GrantProblem = func(from KubeObject, to Reference) Fault {
           if to.Namespace == from.metadata.namespace {
@@ -99,73 +107,5 @@ templateSnippets:
 
         var NameOf = func(key string) string {
           return split(key, "/")[2]
-        }
-      %%}
-
-  route-data-040-namespace-selected:
-    incremental: {mode: function}
-    template: |
-      {%- import "util-label-selectors" for Selects -%}
-      {%%-
-        var namespace any = resources.namespaces.GetSingle(props.namespace)
-        shared.Return(Selects(props.selector, namespace.metadata.labels))
-      -%%}
-
-  util-label-selectors:
-    template: |
-      {%%
-        var Selects = func(selector any, labels any) bool {
-          for key, value := range selector.matchLabels {
-            if labels[key] != value {
-              return false
-            }
-          }
-          for _, expression := range selector.matchExpressions {
-            exists := not isNil(labels[expression.key])
-            listed := exists and toSlice(expression.values) contains labels[expression.key]
-            results := map[string]bool{"In": listed, "NotIn": not listed, "Exists": exists, "DoesNotExist": not exists}
-            if not results[tostring(expression.operator)] {
-              return false
-            }
-          }
-          return not isNil(selector)
-        }
-      %%}
-
-  # A hostname is exact, a wildcard for one or more labels, or "" for all.
-  util-gateway-hostnames:
-    template: |
-      {%- import "util-publish" for MapEntry -%}
-      {%%
-        var IsWildcard = func(hostname string) bool {
-          return hostname == "" or hasPrefix(hostname, "*")
-        }
-
-        var Covers = func(wide string, narrow string) bool {
-          return wide == narrow or IsWildcard(wide) and hasSuffix(narrow, trimPrefix(wide, "*"))
-        }
-
-        // The hostnames that cover this one, most specific first, starting with itself.
-        var CoveringHostnames = func(hostname string) []string {
-          covering := []string{hostname}
-          for rest := hostname; rest contains "."; {
-            rest = rest[index(rest, ".") + 1:]
-            covering = append(covering, "*." + rest)
-          }
-          return toStringSlice(unique(append(covering, "")))
-        }
-
-        var HostKey = func(hostname string, parent string) string {
-          return trimPrefix(hostname, "*") + "|" + parent
-        }
-
-        // HAProxy takes the first wildcard that matches, so longer ones come first.
-        var HostEntry = func(hostname string, parent string, value string, rank string) {
-          if IsWildcard(hostname) {
-            key := HostKey(hostname, parent)
-            MapEntry("gateway-wildcards.map", key, value, (999 - len(hostname)) + key + " " + rank)
-          } else {
-            MapEntry("gateway-hosts.map", HostKey(hostname, parent), value, rank)
-          }
         }
       %%}

@@ -7,9 +7,11 @@ templateSnippets:
         // The reason and message of a false condition. nil stands for no problem.
         type Fault record {
           reason, message string
+          // isLost: a Gateway's parameters or class cannot be read. guardsHostname: the listener lacks a protection.
           isLost, guardsHostname bool
         }
 
+        // A listener after validation. Stages 1 and 2 are listeners/validate.yaml and listeners/resolve.yaml.
         type Listener record {
           // `parent` is the key of its Gateway or ListenerSet.
           id, name, parent, hostname string
@@ -50,6 +52,7 @@ templateSnippets:
         // The owner that has a port, with what is `taken` after it, or the owner of a slot, with its `listener`.
         type Holder record { rank string; taken map[string]Listener; listener Listener }
 
+        // A valid listener, as other listeners look it up.
         type ServedListener record { id, mode, parent string }
 
         // What a Gateway's listeners of one mode need of a port.
@@ -84,7 +87,7 @@ templateSnippets:
         type ListenerTLS record { mode string; certificateRefs []ObjectRef; options map[string]any }
         type AllowedRoutes record { namespaces NamespacePolicy; kinds []ObjectRef }
 
-        // A route of any kind.
+        // A route of any kind. routes/spec.yaml has the records for its `any` fields.
         type RouteObject record { kind string; metadata ObjectMeta; spec RouteSpec }
         type RouteSpec record {
           hostnames []string
@@ -129,6 +132,7 @@ templateSnippets:
         }
       %%}
 
+  # Reads the published form of a Gateway or ListenerSet.
   util-gateway-cells:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |

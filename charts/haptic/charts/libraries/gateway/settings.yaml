@@ -5,9 +5,9 @@
 #   policies/   BackendTLSPolicy and CA bundles
 #   routes/     attaches routes to listeners and turns their rules into map entries
 #   haproxy/    frontends, maps and the matcher
-#   status/     the status of everything but routes
+#   status/     status conditions, and Events for ignored settings
 #
-# Objects are read as `any`: their fields differ between Gateway API versions and channels.
+# Objects are read through the records of records.yaml, because their schemas differ between versions and channels.
 templatingSettings:
   extraContext:
     # Every GatewayClass with this controllerName is served. If enabled, the one named here is created.

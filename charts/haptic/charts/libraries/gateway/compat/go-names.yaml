@@ -1,3 +1,4 @@
+# Go HAPTIC's names for the watched resources, with the names that they have here.
 templatingSettings:
   extraContext:
     renamedResources:

@@ -34,6 +34,7 @@ templateSnippets:
           return path
         }
 
+        // Whether an unknown field concerns the listener at this position of its owner.
         var covers = func(field UnknownField, gateway GatewayObject, listener Listener, position int) bool {
           isHTTPS := listener.mode == "HTTPS" or listener.isOffloaded
           switch {
@@ -54,6 +55,7 @@ templateSnippets:
           return ClosingMessage(fields | filter(each => covers(each, gateway, listener, position)))
         }
 
+        // A problem if spec.tls.backend has an unknown field that may be a protection.
         var BackendTLSProblem = func(gateway GatewayObject) Fault {
           fields := UnknownGatewayFields(gateway) | filter(each => hasPrefix(each.Path, "spec.tls.backend."))
           if message := ClosingMessage(fields); message != "" {
@@ -82,6 +84,7 @@ templateSnippets:
           return ""
         }
 
+        // A problem if an address may be more public than it asks to be.
         // known.yaml omits routability, so that listing it there leaves it to the user's own templates.
         var AddressScopeProblem = func(gateway GatewayObject) Fault {
           for field in UnknownGatewayFields(gateway) | filter(each => hasPrefix(each.Path, "spec.addresses[")) {

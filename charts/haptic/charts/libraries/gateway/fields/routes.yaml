@@ -10,6 +10,7 @@ templateSnippets:
         const haproxySample = `%\[[a-z].*\]`
         const nginxVariable = `\$\{?(remote_addr|host|scheme|request_(id|uri)|proxy_add_x_forwarded_for|http_\w+)\b`
 
+        // The names of the headers whose values look like another proxy's variables.
         var headersWithVariables = func(filters []RouteFilter) []string {
           names := []string{}
           for _, each := range filters {
@@ -25,6 +26,7 @@ templateSnippets:
           return names
         }
 
+        // Warns of header values that look like variables, and of spec.useDefaultGateways.
         var WarnOfRouteFields = func(route RouteObject) {
           names := []string{}
           for _, rule := range route.spec.rules {

@@ -23,6 +23,7 @@ requires: [gatewayClasses, gateways, referenceGrants]
 templateSnippets:
   util-gateway-unknown-fields:
     template: |
+      {%- import "util-gateway-records" -%}
       {%%
         type UnknownField struct {
           // Such as spec.listeners[0].filters.requests.
@@ -49,6 +50,7 @@ templateSnippets:
           return resource(aliases[kind]).Schema(field)
         }
 
+        // A value that isDefault still has to compare, with the default that the enclosing field gives it.
         type comparison struct {
           Field string
           Value, Expected any
@@ -58,25 +60,26 @@ templateSnippets:
         var isDefault = func(kind string, field string, value any) bool {
           pending := []comparison{{field, value, nil}}
           for next := 0; next < len(pending); next++ {
-            at := pending[next]
-            expected := fallback(at.Expected, schemaOf(kind, at.Field)["default"])
-            items := toSlice(at.Value)
+            current := pending[next]
+            expected := fallback(current.Expected, schemaOf(kind, current.Field)["default"])
+            items := toSlice(current.Value)
             if isNil(expected) or len(items) != len(toSlice(expected)) {
               return false
             }
-            if not items and not keys(at.Value) and toJSON(at.Value) != toJSON(expected) {
+            if not items and not keys(current.Value) and toJSON(current.Value) != toJSON(expected) {
               return false
             }
             for i, each := range items {
-              pending = append(pending, comparison{at.Field, each, expected[i]})
+              pending = append(pending, comparison{current.Field, each, expected[i]})
             }
-            for name in toStringSlice(unique(append(keys(at.Value), keys(expected)...))) {
-              pending = append(pending, comparison{at.Field + "." + name, at.Value[name], expected[name]})
+            for name in toStringSlice(unique(append(keys(current.Value), keys(expected)...))) {
+              pending = append(pending, comparison{current.Field + "." + name, current.Value[name], expected[name]})
             }
           }
           return true
         }
 
+        // A list with the unknown field at this path, or nil if its value counts as unset.
         var describe = func(kind string, path string, value any) []UnknownField {
           field := regexp(`\[\d+\]`).ReplaceAll(path, "")
           // An empty object can be a switch, so it counts as set.
@@ -91,44 +94,46 @@ templateSnippets:
           return []UnknownField{{path, value, mayProtect and not mayBeDefault}}
         }
 
+        // A value that findUnknown still has to visit, with its type in known.yaml.
         type node struct {
           Path, Type string
           Value any
         }
 
-        var find = func(kind string, spec any) []UnknownField {
+        var findUnknown = func(kind string, spec any) []UnknownField {
           types := extraContext.gateway.knownFields
           found := []UnknownField{}
           pending := []node{{"spec", kind, spec}}
           for next := 0; next < len(pending); next++ {
-            at := pending[next]
-            for i, each := range toSlice(at.Value) {
-              pending = append(pending, node{at.Path + "[" + i + "]", at.Type, each})
+            current := pending[next]
+            for i, each := range toSlice(current.Value) {
+              pending = append(pending, node{current.Path + "[" + i + "]", current.Type, each})
             }
-            for name in keys(at.Value) {
-              if inner := types[at.Type][name]; isNil(inner) {
-                found = append(found, describe(kind, at.Path + "." + name, at.Value[name])...)
+            for name in keys(current.Value) {
+              if inner := types[current.Type][name]; isNil(inner) {
+                found = append(found, describe(kind, current.Path + "." + name, current.Value[name])...)
               } else if inner != "any" {
-                pending = append(pending, node{at.Path + "." + name, tostring(inner), at.Value[name]})
+                pending = append(pending, node{current.Path + "." + name, tostring(inner), current.Value[name]})
               }
             }
           }
           return found
         }
 
+        // The unknown fields in the spec of any Gateway API object.
         var UnknownFields = func(object any) []UnknownField {
           kind, types := tostring(object.kind), extraContext.gateway.knownFields
           if isNil(types[kind]) {
             // Without a schema, a fixture's kind is guessed from the plural, such as Gatewayclass.
             return keys(types) | filter(each => toLower(each) == toLower(kind)) |
-              flat_map(each => find(each, object.spec))
+              flat_map(each => findUnknown(each, object.spec))
           }
-          return find(kind, object.spec)
+          return findUnknown(kind, object.spec)
         }
 
         // Those outside the listeners, which every ListenerSet would otherwise read again.
-        var UnknownGatewayFields = func(gateway any) []UnknownField {
-          return find("Gateway", merge(gateway.spec, map[string]any{"listeners": []any{}}))
+        var UnknownGatewayFields = func(gateway GatewayObject) []UnknownField {
+          return findUnknown("Gateway", merge(gateway.spec, map[string]any{"listeners": []any{}}))
         }
 
         // Whether the field is in this item of the list spec.LIST, or outside that list.
@@ -145,7 +150,8 @@ templateSnippets:
           return ""
         }
 
-        var ReportUnknownFields = func(object any, fields []UnknownField) {
+        // Records one Event for the ignored fields, and one for the first field that closes something.
+        var ReportUnknownFields = func(object KubeObject, fields []UnknownField) {
           if ignored := fields | reject(each => each.Closes) | map(each => each.Path); ignored {
             problem := "These fields are not supported and have no effect: " + abbreviate(join(ignored, ", "), 700)
             recordEvent(object, "UnsupportedField", problem + ". Remove them, or upgrade HAPTIC.")

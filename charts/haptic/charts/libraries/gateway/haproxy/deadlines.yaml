@@ -6,9 +6,10 @@ templateSnippets:
   util-gateway-deadlines:
     requires: []
     template: |
+      {%- import "util-route-records" -%}
       {%%
         // Requests a relay to `next` and returns its name. With `options.client`, it passes on the client's address.
-        var UseDeadline = func(next string, http2 bool, options map[string]any) string {
+        var UseDeadline = func(next string, http2 bool, options BackendSpec) string {
           request := map[string]any{"next": next, "http2": http2, "options": options}
           name := "gateway-relay-" + sha256(toJSON(request))[:16] + "." + next
           shared.Publish("gateway-deadlines", name, merge(request, map[string]any{"name": name}))
@@ -16,9 +17,11 @@ templateSnippets:
         }
       %%}
 
+  # The relay adds one connection to a request's way through HAProxy.
   internal-hops-510-gateway-deadlines:
     template: "1"
 
+  # Prints the relays' shared frontend and profile, and each relay.
   backends-610-gateway-deadlines:
     template: |
       {% import "util-backend" for Backend, Profile %}

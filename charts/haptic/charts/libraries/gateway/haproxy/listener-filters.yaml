@@ -27,6 +27,7 @@ templateSnippets:
         const rank = "-"
         const pendingScope = "haptic_filters_pending"
 
+        // Publishes the listener's entry with its filters, and the route that answers 503 until they have run.
         var PublishFilteredEntry = func(gateway GatewayState, listener Listener, filters Route) {
           id, socket := listener.id + "-filtered", tostring(listener.podPort)
           relay, tls := "", ""

@@ -1,3 +1,4 @@
+# The maps that route a Gateway's traffic.
 # gateway-hosts.map has exact hostnames. gateway-wildcards.map has suffixes: ".example.com", or nothing for any host.
 #   HOST|POD PORT      LISTENER ID:LISTENER PORT:RELAY BACKEND[:tls[:REQUIRED CLIENT CAS]]
 #                      With filters: LISTENER ID-filtered, the four other fields, and a ROUTE with their steps
@@ -9,6 +10,7 @@
 # All other matches are candidates under the same keys, and under ~SCOPE for regular expressions.
 # base/route/model.yaml has the format of ROUTE.
 templateSnippets:
+  # Registers the three maps, tells the planner how to read their entries, and loads the scripts.
   global-settings-500-gateway:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |

@@ -20,9 +20,13 @@ templateSnippets:
         // The entries count for the work budget of the key's oldest object.
         const maxValues = 1000
 
-        // For the route-lists stage. Takes the candidates of a key in order of precedence.
-        var ListHeaders = func(members []any) {
-          key, name := tostring(members[0].details.key), tostring(members[0].details.name)
+        // A candidate of base/route/candidates.yaml, with the result of DescribeHeader.
+        type candidate record { id string; details headerDetails }
+        type headerDetails record { key, name, digest string }
+
+        // Publishes the entries of one key, in the route-lists stage. Takes its candidates in order of precedence.
+        var ListHeaders = func(members []candidate) {
+          key, name := members[0].details.key, members[0].details.name
           if key == "" or not extraContext.nativeSteps {
             return
           }
@@ -32,8 +36,9 @@ templateSnippets:
               lines, name = []string{}, "-"
               break
             }
-            if digest := tostring(member.details.digest); not seen[digest] {
-              seen[digest], lines = true, append(lines, digest + key + " " + tostring(member.id) + "\n")
+            if digest := member.details.digest; not seen[digest] {
+              seen[digest] = true
+              lines = append(lines, digest + key + " " + member.id + "\n")
             }
           }
           if lines {
@@ -43,6 +48,7 @@ templateSnippets:
         }
       %%}
 
+  # Registers gateway-headers.map, and tells the planner in which order to update it.
   features-990-gateway-headers:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
@@ -55,6 +61,7 @@ templateSnippets:
         planRegistry.MapFields(name, merge(order, map[string]any{"shortcuts": true, "fallback": "-", "plain": true}))
       %%}
 
+  # Prints the rules, which set txn.path_match if they can decide.
   gateway-native-match:
     template: |
       {% import "util-optional-maps" for MapPath %}

@@ -39,6 +39,7 @@ templateSnippets:
         }
       %%}
 
+  # Registers the map and loads the script, if a listener has the option.
   global-settings-510-gateway-postgresql:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
@@ -52,6 +53,7 @@ templateSnippets:
         }
       -%%}
 
+  # Answers a client's SSLRequest, before the listener is known.
   gateway-postgresql-reply:
     template: |
       {% import "util-gateway-postgresql" for PostgreSQLMap %}
@@ -68,6 +70,7 @@ templateSnippets:
           {{ reply }} S if haptic_pg_port !{ var(txn.postgresql) -m str S } haptic_pg_tls # haptic:no-guard
       {% end %}
 
+  # Closes a PostgreSQL connection whose SNI name has selected a listener without the option.
   gateway-postgresql-check-listener:
     template: |
       {% import "util-gateway-postgresql" for PostgreSQLMap %}

@@ -14,8 +14,8 @@ templateSnippets:
           Rejected, Unresolved Fault
         }
 
-        // A user who has declared the filters in knownFields implements them.
-        var HasListenerFilters = func(owner any) bool {
+        // Whether a listener has filters for this library. A user who has declared them in knownFields implements them.
+        var HasListenerFilters = func(owner GatewayObject) bool {
           types := extraContext.gateway.knownFields
           isBundled := types[owner.kind].listeners == "listener" and types.listener.filters == "listenerFilters" and
             types.listenerFilters.requests == "bundledListenerFilter"
@@ -67,6 +67,7 @@ templateSnippets:
           _ = render_glob "gateway-listener-policy-*" inherit_context
         }
 
+        // The problem, with the place of its filter in the message.
         var atPosition = func(problem Fault, position int) Fault {
           if not problem {
             return nil
@@ -99,9 +100,7 @@ templateSnippets:
         }
       %%}
 
-  # A separate snippet, so that an owner without filters does not pay for its imports.
-  # Inherits: owner
-  gateway-publish-listener-filters:
+  util-gateway-publish-filters:
     template: |
       {%- import "util-gateway" for ObjectKey -%}
       {%- import "util-gateway-attach" for Attachment -%}
@@ -113,20 +112,16 @@ templateSnippets:
       {%- import "util-route" for Route -%}
       {%- import "util-route-access" for AuthorizeStep -%}
       {%- import "util-route-filters" for Filter -%}
-      {%%-
-        parent, _ := SelectParent(ObjectKey(owner))
-        for position, listener := range parent.listeners {
-          filters := owner.spec.listeners[position].filters.requests
-          // Without its entry, a wildcard listener would serve the host of one that waits for a certificate.
-          if not filters or not (IsValid(listener) or listener.keepsClaim) {
-            continue
-          }
-          chain := TranslateListenerFilters(Attachment{owner, parent.gateway, listener, nil}, filters)
-          id := toLower(parent.key) + "/" + queryEscape(listener.name)
+      {%%
+        // A listener whose filters cannot be enforced answers 503.
+        var publishFilters = func(attachment Attachment, filters []RouteFilter) {
+          listener, chain := attachment.Listener, TranslateListenerFilters(attachment, filters)
+          id := toLower(listener.parent) + "/" + queryEscape(listener.name)
           route := Route{ID: id, Backend: "default_backend", Steps: chain.Steps}
           if problem := fallback(chain.Rejected, chain.Unresolved); problem {
             route.Backend, route.Steps = "service_unavailable", Filter("respond", 503)
-            recordEvent(owner, problem.reason, "The listener " + listener.name + " returns 503. " + problem.message)
+            message := "The listener " + listener.name + " returns 503. " + problem.message
+            recordEvent(attachment.Route, problem.reason, message)
             faults := Listener{
               rejected: fallback(listener.rejected, chain.Rejected),
               unresolved: fallback(chain.Unresolved, listener.unresolved),
@@ -137,9 +132,23 @@ templateSnippets:
             // Only the steps up to the last guard run.
             route.Steps += AuthorizeStep("all")
           }
-          PublishFilteredEntry(parent.gateway, listener, route)
+          PublishFilteredEntry(attachment.Gateway, listener, route)
         }
-      -%%}
+
+        // Publishes the entry of each listener with filters.
+        var PublishListenerFilters = func(object GatewayObject) {
+          // The Gateway or ListenerSet takes the place of the attachment's route.
+          var owner any = object
+          parent, _ := SelectParent(ObjectKey(object))
+          for position, listener := range parent.listeners {
+            filters := owner.spec.listeners[position].filters.requests
+            // Without its entry, a wildcard listener would serve the host of one that waits for a certificate.
+            if filters and (IsValid(listener) or listener.keepsClaim) {
+              publishFilters(Attachment{owner, parent.gateway, listener, nil}, filters)
+            }
+          }
+        }
+      %%}
 
   routes-515-gateway-filters:
     incremental:
@@ -150,10 +159,10 @@ templateSnippets:
       effects: [publishValue, recordEvent, registerFile]
     template: &publish |
       {%- import "util-gateway-filter-chain" for HasListenerFilters -%}
+      {%- import "util-gateway-publish-filters" for PublishListenerFilters -%}
       {%%-
-        var owner any = item
-        if HasListenerFilters(owner) {
-          _ = render "gateway-publish-listener-filters" inherit_context
+        if HasListenerFilters(item) {
+          PublishListenerFilters(item)
         }
       -%%}
 
@@ -167,6 +176,7 @@ templateSnippets:
       effects: [publishValue, recordEvent, registerFile]
     template: *publish
 
+  # Lists the passwords that the policies of a listener's filters need.
   features-503-gateway-passwords:
     incremental: {source: gateways, group: route-lists, consumes: [routes], effects: [publishValue, recordEvent]}
     template: &passwords |
@@ -189,8 +199,9 @@ templateSnippets:
       {%- import "util-gateway-filter-chain" for HasListenerFilters -%}
       {%- import "util-gateway-records" -%}
       {%%
-        // Only the status gets these faults. A listener with one keeps its bind, its hostname and its routes.
-        var WithFilterFaults = func(owner any, parent ListenerOwner) ListenerOwner {
+        // The parent with the problems of its listeners' filters. Only the status gets them, because such a listener
+        // keeps its bind, its hostname and its routes.
+        var WithFilterFaults = func(owner GatewayObject, parent ListenerOwner) ListenerOwner {
           if not HasListenerFilters(owner) {
             return parent
           }

@@ -5,14 +5,17 @@ templateSnippets:
     template: |
       {%- import "util-gateway" for Problem -%}
       {%- import "util-gateway-managed-class" for DeletedClassProblem -%}
+      {%- import "util-gateway-records" -%}
       {%- import "util-names" for IsCIDR -%}
       {%- import "util-readable" for LastKnownObject, ReadProblem -%}
       {%%
+        // The parts of the Service that the parameters set, or why they cannot be used.
         type Parameters struct {
           Labels, Annotations, Spec map[string]any
-          Problem any
+          Problem Fault
         }
 
+        // Kubernetes' syntax for the value and the key of a label.
         const word = `[A-Za-z0-9]([-\w.]{0,61}[A-Za-z0-9])?`
         const qualifiedName = `([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?/)?` + word
 
@@ -28,12 +31,13 @@ templateSnippets:
           "loadBalancerSourceRanges": {},
         }
 
+        // Whether the value is a string that matches the whole pattern.
         var isText = func(value any, pattern string) bool {
           text, isString := value.(string)
           return isString and regex_search(text, "^(?s:" + pattern + ")$")
         }
 
-        // `fields` is nil if any key will do.
+        // Why the value is no map with only these keys, or "". `fields` is nil if any key will do.
         var mapError = func(path string, value any, fields []string) string {
           if not isNil(value) and not hasPrefix(toJSON(value), "{") {
             return path + " must be a map"
@@ -51,6 +55,7 @@ templateSnippets:
           return regex_search(key, `^haproxy-haptic\.org/|^gateway\.networking\.k8s\.io/gateway-(class-)?name$`)
         }
 
+        // Why labels or annotations are invalid, or "". The pattern is that of their values.
         var entriesError = func(path string, entries any, pattern string) string {
           if message := mapError(path, entries, nil); message != "" {
             return message
@@ -124,7 +129,8 @@ templateSnippets:
           return Parameters{Problem: Problem("InvalidParameters", message + ".")}
         }
 
-        var read = func(field string, ref any, namespace string) Parameters {
+        // Reads the ConfigMap that a parametersRef names. `field` names that reference in messages.
+        var read = func(field string, ref ObjectRef, namespace string) Parameters {
           if not ref {
             return Parameters{}
           } else if ref.group or ref.kind != "ConfigMap" {
@@ -133,9 +139,9 @@ templateSnippets:
             return invalid(field + " needs the namespace of the ConfigMap")
           }
           source := sprintf("%s names the ConfigMap %s/%s", field, namespace, ref.name)
-          configMap := LastKnownObject("configMaps", namespace, tostring(ref.name))
+          configMap := LastKnownObject("configMaps", namespace, ref.name)
           if isNil(configMap) {
-            problem := ReadProblem("configMaps", namespace, tostring(ref.name), "does not exist. Create it")
+            problem := ReadProblem("configMaps", namespace, ref.name, "does not exist. Create it")
             return invalid(source + ", which " + problem)
           }
           service, message := parse(configMap.data)
@@ -146,6 +152,7 @@ templateSnippets:
           return Parameters{merge(meta.labels, nil), merge(meta.annotations, nil), merge(service.spec, nil), nil}
         }
 
+        // A GatewayClass may instead name an HAProxyTemplateConfig, which sets no parameters.
         var ClassParameters = func(class any) Parameters {
           ref := class.spec.parametersRef
           if ref.kind == "HAProxyTemplateConfig" {
@@ -171,7 +178,8 @@ templateSnippets:
           return ""
         }
 
-        var firstDenial = func(gateway any, own Parameters) string {
+        // Names the first setting that the operator does not allow a Gateway, or returns "".
+        var firstDenial = func(gateway GatewayObject, own Parameters) string {
           infrastructure := gateway.spec.infrastructure
           for setting, sections := range map[string]map[string]any{
             "allowedParameters": {"labels": own.Labels, "annotations": own.Annotations, "spec": own.Spec},
@@ -185,7 +193,7 @@ templateSnippets:
         }
 
         // The parameters of the Gateway's class, overridden by its own. A nil value removes a setting.
-        var GatewayParameters = func(gateway any) Parameters {
+        var GatewayParameters = func(gateway GatewayObject) Parameters {
           ref := gateway.spec.infrastructure.parametersRef
           own := read("spec.infrastructure.parametersRef", ref, gateway.metadata.namespace)
           if message := firstDenial(gateway, own); message != "" {
@@ -193,7 +201,7 @@ templateSnippets:
           }
           class := ClassParameters(resources.gatewayClasses.GetSingle(tostring(gateway.spec.gatewayClassName)))
           if problem := fallback(DeletedClassProblem(gateway), fallback(class.Problem, own.Problem)); problem {
-            return Parameters{Problem: merge(problem, map[string]any{"isLost": true})}
+            return Parameters{Problem: merge(problem, Fault{isLost: true})}
           }
           annotations := merge(class.Annotations, own.Annotations)
           return Parameters{merge(class.Labels, own.Labels), annotations, merge(class.Spec, own.Spec), nil}

@@ -19,10 +19,12 @@ templateSnippets:
           return "gateway-" + name[:min(len(name), 40)] + "-" + hash[:8]
         }
 
+        // The Service in the cluster, or nil.
         var NumberedService = func(gateway resources.gateways.T, number int) any {
           return resources.services.GetSingle(gateway.metadata.namespace, ServiceName(gateway, number))
         }
 
+        // The existing Service with the lowest number, or nil.
         var FirstService = func(gateway resources.gateways.T) any {
           for number := 0; number < MaxAddresses; number++ {
             if service := NumberedService(gateway, number); service {
@@ -32,6 +34,7 @@ templateSnippets:
           return nil
         }
 
+        // The pod port that the Gateway's Service has for a listener port, or 0.
         var recordedPort = func(gateway resources.gateways.T, port int) int {
           for _, each := range FirstService(gateway).spec.ports {
             if each.port == PublicPort(port) and isdigit(tostring(each.targetPort)) {
@@ -89,6 +92,8 @@ templateSnippets:
           return ObjectKey(gateway) + ":" + port
         }
 
+        // Claims all candidates for a listener port. A recorded port wins, then the earlier candidate, then the older
+        // Gateway.
         var ClaimPodPort = func(gateway resources.gateways.T, port int) {
           recorded := recordedPort(gateway, port)
           for i, candidate := range candidates(gateway, port, recorded) {

@@ -10,18 +10,20 @@ templatingSettings:
 templateSnippets:
   util-gateway-public-ports:
     template: |
+      {%- import "util-gateway-records" -%}
       {%%
+        // The port on which clients reach the listeners that name this one.
         var PublicPort = func(port any) int {
           mapped := fallback(extraContext.gateway.publicPorts[tostring(port)], port)
           return toint(fallback(extraContext.publicPorts[tostring(mapped)], mapped))
         }
 
         // The port of the Gateway's listeners that the settings publish in place of this one, or 0.
-        var DisplacingPort = func(gateway any, port int) int {
+        var DisplacingPort = func(gateway GatewayObject, port int) int {
           if extraContext.gateway.publicPorts not contains tostring(port) {
-            for listener in toSlice(gateway.spec.listeners) {
-              if toint(listener.port) != port and PublicPort(listener.port) == port {
-                return toint(listener.port)
+            for listener in gateway.spec.listeners {
+              if listener.port != port and PublicPort(listener.port) == port {
+                return listener.port
               }
             }
           }
@@ -29,6 +31,7 @@ templateSnippets:
         }
       %%}
 
+  # Fails the render if an entry is malformed, or if two entries have the same public port.
   features-010-check-gateway-public-ports:
     template: |
       {%- import "util-gateway-public-ports" for PublicPort -%}

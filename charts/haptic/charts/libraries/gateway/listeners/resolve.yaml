@@ -8,74 +8,6 @@
 #   sets/GATEWAY         the ListenerSets with a valid listener
 requires: [gatewayClasses, gateways, referenceGrants]
 templateSnippets:
-  util-gateway-acceptance:
-    template: |
-      {%- import "util-gateway" for ObjectKey, Problem -%}
-      {%- import "util-gateway-closed" for AddressScopeProblem -%}
-      {%- import "util-gateway-managed-class" for DeletedClassProblem -%}
-      {%- import "util-gateway-parameters" for GatewayParameters -%}
-      {%- import "util-gateway-ports" for FirstService -%}
-      {%- import "util-gateway-records" -%}
-      {%- import "util-served-classes" for ServedClass -%}
-      {%%
-        // Parameters only configure Services, so a Gateway that needs no new one is served after losing them.
-        // A user's copy of the Services' snippet may add one without them, unless the Gateway is rejected.
-        var parametersRejection = func(gateway GatewayObject) Fault {
-          var problem Fault = fallback(GatewayParameters(gateway).Problem, DeletedClassProblem(gateway))
-          if not problem.isLost or replacedSnippets contains "gateway-resources-200-services" {
-            return problem
-          }
-          if FirstService(gateway) or not extraContext.gateway.service.enabled and ServedClass(ObjectKey(gateway)) {
-            return nil
-          }
-          return problem
-        }
-
-        var GatewayProblem = func(gateway GatewayObject) Fault {
-          for _, address := range gateway.spec.addresses {
-            if fallback(address["type"], "IPAddress") != "IPAddress" {
-              return Problem("UnsupportedAddress", "spec.addresses supports only the type IPAddress")
-            }
-          }
-          return fallback(parametersRejection(gateway), AddressScopeProblem(gateway))
-        }
-      %%}
-
-  util-gateway-served:
-    template: |
-      {%- import "util-gateway-conflicts" for IsValid, Slot, UsesTLS -%}
-      {%- import "util-gateway-hostnames" for CoveringHostnames -%}
-      {%- import "util-gateway-records" -%}
-      {%%
-        // The valid listener that gets a hostname's requests, or nil.
-        var ListenerFor = func(gatewayKey string, port any, name string) ServedListener {
-          for _, hostname := range CoveringHostnames(name) {
-            key := gatewayKey + " " + Slot(port, hostname)
-            if listener, found := shared.Select("gateway-parents", "served", key); found {
-              return listener
-            }
-          }
-          return nil
-        }
-
-        // Whether the hostname of a TLS listener covers that of another, or is covered by it.
-        var Overlaps = func(gatewayKey string, listener Listener) bool {
-          if not IsValid(listener) or not UsesTLS(listener) {
-            return false
-          }
-          has := func(cell string, hostname string) bool {
-            _, found := shared.Select("gateway-parents", cell, gatewayKey + " " + Slot(listener.port, hostname))
-            return found
-          }
-          wider := CoveringHostnames(listener.hostname)[1:] | filter(each => has("served", each))
-          return len(wider) > 0 or has("covering", listener.hostname)
-        }
-
-        var Sockets = func(gatewayKey string) []Socket {
-          return shared.SelectValues("gateway-parents", "sockets/" + gatewayKey)
-        }
-      %%}
-
   route-inputs-520-gateway-parents:
     incremental:
       source: gateways
@@ -112,6 +44,7 @@ templateSnippets:
       {%- import "util-serve-certificate" for RegisterCertificate -%}
       {%- import "util-tls-exclusions" for HasOnlyRSA -%}
       {%%
+        // Decides whether the Gateway is accepted, and resolves the certificate that it presents to backends.
         var describeGateway = func(object GatewayObject) GatewayState {
           gateway := GatewayState{key: ObjectKey(object), rejected: GatewayProblem(object)}
           if SharesAddress(object) {
@@ -161,6 +94,7 @@ templateSnippets:
           shared.PublishRanked("sockets/" + gatewayKey, key, rank, socket)
         }
 
+        // Publishes a valid listener in the cells served, defaults, covering and rsa-listeners.
         var publishServed = func(gatewayKey string, listener Listener) {
           served := ServedListener{id: listener.id, mode: listener.mode, parent: listener.parent}
           shared.Publish("served", gatewayKey + " " + Slot(listener.port, listener.hostname), served)
@@ -177,19 +111,22 @@ templateSnippets:
           }
         }
 
+        // Resolves the listeners of a Gateway or ListenerSet against those of the other owners, and publishes all
+        // cells.
         var PublishParent = func(object KubeObject) {
           owner, ours := SelectOwner(ObjectKey(object))
           if not ours {
             return
           }
           gatewayObject := GatewayOf(owner.gatewayKey)
-          gateway, taken := describeGateway(gatewayObject), map[string]Listener{}
+          gateway := describeGateway(gatewayObject)
           listeners := []Listener{}
           for _, published := range owner.listeners {
             listeners = append(listeners, Allocate(gateway, published))
           }
-          isSet := owner.key != gateway.key
-          if isSet {
+          // Only a ListenerSet can have owners before it.
+          isListenerSet, taken := owner.key != gateway.key, map[string]Listener{}
+          if isListenerSet {
             taken = takenBefore(gateway, owner.rank, listeners)
           }
           ResolveConflicts(listeners, taken)
@@ -197,13 +134,14 @@ templateSnippets:
           shared.Publish("parents", owner.key, resolved)
           IndexListeners(resolved)
 
+          // With this annotation, the namespace of a host's HTTPS listener may answer its ACME challenges.
           reserves := gatewayObject.metadata.annotations["gateway.haproxy-haptic.org/listener-set-challenges"] == "true"
           for listener in listeners | filter(each => each.mode != "") {
             publishSocket(gateway.key, owner.rank, listener)
             if IsValid(listener) {
               publishServed(gateway.key, listener)
             }
-            if IsValid(listener) and isSet {
+            if IsValid(listener) and isListenerSet {
               shared.Publish("sets/" + gateway.key, owner.key, true)
             }
             // Only one listener can have a hostname on port 443, so that port decides whose host it is.

@@ -3,14 +3,16 @@ requires: [gatewayClasses, gateways, referenceGrants]
 templateSnippets:
   util-gateway-routability:
     template: |
+      {%- import "util-gateway-records" -%}
+      {%- import "util-gateway-service-records" -%}
       {%%
         // Marks a Service that is a ClusterIP only because of its entry.
         const RoutabilityKey = "haproxy-haptic.org/routability"
         // Gateway API requires support for this value, which promises nothing.
         const SentinelRoutability = "testing.x-k8s.io/sentinel"
 
-        // That of an entry of spec.addresses, or "". A user who lists the field in knownFields implements it.
-        var Routability = func(gateway any, position int) string {
+        // The routability of an entry of spec.addresses, or "". A user who lists it in knownFields implements it.
+        var Routability = func(gateway GatewayObject, position int) string {
           addresses := toSlice(gateway.spec.addresses)
           if position >= len(addresses) or extraContext.gateway.knownFields.address.routability {
             return ""
@@ -23,13 +25,15 @@ templateSnippets:
           return routability != "" and routability != SentinelRoutability
         }
 
-        var IsClusterOnly = func(spec any) bool {
-          return spec["type"] == "ClusterIP" and not spec["externalIPs"]
+        // Whether a Service with this spec can be reached only from inside the cluster.
+        var IsClusterOnly = func(spec ServiceSpec) bool {
+          return spec["type"] == "ClusterIP" and not spec.externalIPs
         }
       %%}
 
   util-gateway-scoped-settings:
     template: |
+      {%- import "util-gateway-records" -%}
       {%- import "util-gateway-routability" -%}
       {%- import "util-gateway-service-addresses" for AddressKey -%}
       {%- import "util-gateway-service-names" for GatewayService, GatewayServices -%}
@@ -47,7 +51,8 @@ templateSnippets:
           return kept
         }
 
-        var hasRestrictedEntry = func(gateway any, name string) bool {
+        // Whether the Service with this name belongs to an entry that must not be public.
+        var hasRestrictedEntry = func(gateway GatewayObject, name string) bool {
           if toSlice(gateway.spec.addresses) | filter(each => not isNil(each.routability)) {
             for position, service := range GatewayServices(gateway) {
               if service.Name == name {
@@ -59,7 +64,7 @@ templateSnippets:
         }
 
         // The settings of a Service with the routability of its entry applied. An existing load balancer is kept.
-        var ScopedSettings = func(gateway any, service GatewayService) ServiceSettings {
+        var ScopedSettings = func(gateway GatewayObject, service GatewayService) ServiceSettings {
           existing := service.Existing
           settings := SettingsOfService(gateway, service.Address, existing)
           if not hasRestrictedEntry(gateway, service.Name) {

@@ -1,3 +1,4 @@
+# A Gateway stays served after its GatewayClass was deleted, so that this mistake interrupts no traffic.
 requires: [gatewayClasses, gateways, referenceGrants]
 templateSnippets:
   util-gateway-managed-class:
@@ -11,6 +12,7 @@ templateSnippets:
           return name != "" and (isShared or own.enabled and name == own.name)
         }
 
+        // A problem if the Gateway's class does not exist and will not be restored.
         var DeletedClassProblem = func(gateway GatewayObject) Fault {
           name := gateway.spec.gatewayClassName
           if not isNil(resources.gatewayClasses.GetSingle(name)) or HasManagedClass(gateway) {
@@ -21,7 +23,7 @@ templateSnippets:
         }
       %%}
 
-  # IsOurs reads this record once the Gateway's class has been deleted.
+  # Records the class of each served Gateway. IsOurs reads it once that class has been deleted.
   routes-490-gateway-classes:
     incremental: {source: gateways, group: routes, consumes: [gateway-parents], effects: [publishValue]}
     template: |

@@ -2,16 +2,21 @@
 templateSnippets:
   util-gateway-service-addresses:
     template: |
+      {%- import "util-gateway-records" -%}
+      {%- import "util-gateway-service-records" -%}
       {%%
         // Records the address of a Service that has no loadBalancerIP.
         const AddressKey = "haproxy-haptic.org/address"
+        // The annotations with which load balancers take an address.
         const requestingKeys = `(?i)(balancer-?|ipam-|private-|/)(ips?|ipv[46])(-address(es)?)?$`
 
-        var RequestedAddress = func(service any) string {
+        // The address that an existing Service asks for, or "".
+        var RequestedAddress = func(service KubeService) string {
           return tostring(fallback(service.metadata.annotations[AddressKey], service.spec.loadBalancerIP))
         }
 
-        var AssignedAddresses = func(service any) []any {
+        // The IP addresses that the Service's load balancer has.
+        var AssignedAddresses = func(service KubeService) []any {
           return map_extract(toSlice(service.status.loadBalancer.ingress), "ip")
         }
 
@@ -41,7 +46,9 @@ templateSnippets:
 
         // Changes `spec` and `annotations`. MetalLB rejects a Service with both loadBalancerIP and its annotation.
         // The Gateway's other addresses leave such an annotation, because they have Services of their own.
-        var RequestAddress = func(gateway any, address string, existing any, spec, annotations map[string]any) {
+        var RequestAddress = func(
+          gateway GatewayObject, address string, existing KubeService, spec, annotations map[string]any,
+        ) {
           others := map_extract(toSlice(gateway.spec.addresses), "value") | reject(each => each == address)
           others = others | reject(each => AssignedAddresses(existing) contains each)
           spec["loadBalancerIP"] = address

@@ -5,7 +5,9 @@ templateSnippets:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%- import "util-gateway-parameters" for GatewayParameters, Parameters -%}
+      {%- import "util-gateway-records" -%}
       {%- import "util-gateway-service-addresses" for AddressKey, Families, RequestAddress -%}
+      {%- import "util-gateway-service-records" -%}
       {%%
         const updateOnlyKey = "haproxy-haptic.org/update-only"
         // Lists the replacing settings that a Service was given, so that they are kept when they leave the values.
@@ -17,6 +19,7 @@ templateSnippets:
           Kept []string
         }
 
+        // The entries with a wanted key and a value that is not nil.
         var pick = func(entries any, isWanted func(string) bool) map[string]any {
           picked := map[string]any{}
           for key, value := range entries {
@@ -32,8 +35,8 @@ templateSnippets:
           return pick(entries, key => not hasPrefix(key, "haproxy-haptic.org/"))
         }
 
-        // Also returns the annotations that are not inherited.
-        var configured = func(gateway any, parameters Parameters) (ServiceSettings, map[string]any) {
+        // The settings for a new Service. Also returns the annotations that are not inherited.
+        var configured = func(gateway GatewayObject, parameters Parameters) (ServiceSettings, map[string]any) {
           settings := extraContext.gateway.service
           var inherited any
           if settings.inherit {
@@ -58,15 +61,16 @@ templateSnippets:
         }
 
         // The API server rejects these fields in a Service of another type.
-        var fitsType = func(field string, spec map[string]any) bool {
+        var fitsType = func(field string, spec ServiceSpec) bool {
           if regex_search(field, "^(loadBalancer(Class|SourceRanges)|allocateLoadBalancerNodePorts)$") {
             return spec["type"] == "LoadBalancer"
           }
-          return field != "externalTrafficPolicy" or spec["type"] != "ClusterIP" or not isNil(spec["externalIPs"])
+          return field != "externalTrafficPolicy" or spec["type"] != "ClusterIP" or not isNil(spec.externalIPs)
         }
 
+        // The settings that the existing Service has.
         // A class that a webhook chose is left out: once applied, omitting it would be a forbidden change.
-        var unchanged = func(existing any, ownsClass bool) ServiceSettings {
+        var unchanged = func(existing KubeService, ownsClass bool) ServiceSettings {
           live := existing.metadata.annotations
           annotations := merge(propagated(live), pick(live, key => key == recordKey or key == AddressKey))
           annotations[updateOnlyKey] = "true"
@@ -74,8 +78,9 @@ templateSnippets:
           return ServiceSettings{propagated(existing.metadata.labels), annotations, spec, nil}
         }
 
+        // The configured settings, except those that would replace the existing load balancer.
         // `address` is the requested one or "", and `existing` the Service in the cluster or nil.
-        var SettingsOfService = func(gateway any, address string, existing any) ServiceSettings {
+        var SettingsOfService = func(gateway GatewayObject, address string, existing KubeService) ServiceSettings {
           parameters := GatewayParameters(gateway)
           wanted, own := configured(gateway, parameters)
           annotations, spec := wanted.Annotations, wanted.Spec
@@ -86,10 +91,13 @@ templateSnippets:
           if existing and (parameters.Problem or lacksClass) {
             return unchanged(existing, ownsClass)
           }
+
+          // A setting that is not inherited is explicit, and may replace the load balancer.
           explicit := merge(extraContext.gateway.service.spec, parameters.Spec)
-          kept, record := []string{}, []string{}
+          kept, toRecord := []string{}, []string{}
           isBalancer := existing.spec["type"] == "LoadBalancer"
           hasBalancer := isBalancer and fallback(explicit["type"], "LoadBalancer") == "LoadBalancer"
+          // Gives a setting its current value, and notes it if that differs.
           keep := func(settings map[string]any, current any, key string) {
             if toJSON(settings[key]) != toJSON(current[key]) {
               settings[key] = current[key]
@@ -104,8 +112,9 @@ templateSnippets:
             }
           }
           if spec["loadBalancerClass"] {
-            record = append(record, "loadBalancerClass")
+            toRecord = append(toRecord, "loadBalancerClass")
           }
+
           // The first IP family is immutable, and the two fields must agree.
           current := toSlice(existing.spec.ipFamilies)
           families, policy := Families(spec, address, current), spec["ipFamilyPolicy"]
@@ -119,6 +128,8 @@ templateSnippets:
             keep(spec, existing.spec, "ipFamilies")
             keep(spec, existing.spec, "ipFamilyPolicy")
           }
+
+          // Inherited annotations that can replace a load balancer keep their values.
           for _, key := range toStringSlice(unique(append(keys(annotations), recorded...))) {
             isReplacing := regex_search(key, extraContext.gateway.service.replacingAnnotations)
             if not isReplacing or key == "loadBalancerClass" or not isNil(own[key]) {
@@ -130,15 +141,15 @@ templateSnippets:
               keep(annotations, existing.metadata.annotations, key)
             }
             if not isNil(annotations[key]) {
-              record = append(record, key)
+              toRecord = append(toRecord, key)
             }
           }
 
           if address != "" {
             RequestAddress(gateway, address, existing, spec, annotations)
           }
-          if record {
-            annotations[recordKey] = join(sort_strings(record), ",")
+          if toRecord {
+            annotations[recordKey] = join(sort_strings(toRecord), ",")
           }
           if kept {
             annotations[updateOnlyKey] = "true"

@@ -1,3 +1,4 @@
+# Renders the GatewayClass, and the Services of each Gateway.
 # A Service lives in its Gateway's namespace. Selectors cannot cross namespaces, so outside the pods' namespace its
 # EndpointSlices are rendered too. Their label haproxy-haptic.org/endpoints makes the controller update their endpoints
 # without a render.
@@ -7,105 +8,16 @@ k8sResources:
     template: '{{ render_glob "gateway-resources-*" }}'
 
 templateSnippets:
-  util-gateway-pods:
-    requires: []
-    template: |
-      {%%
-        // The HAProxy pods as EndpointSlice endpoints, by address type.
-        var PodEndpoints = func() map[string][]any {
-          endpoints := map[string][]any{}
-          for _, pod := range toSlice(controller.haproxy_pods.List()) {
-            readiness := toSlice(pod.status.conditions) | filter(each => each["type"] == "Ready")
-            serving := len(readiness) > 0 and readiness[0].status == "True"
-            terminating := not isNil(pod.metadata.deletionTimestamp)
-            ready := serving and not terminating
-            conditions := map[string]any{"ready": ready, "serving": serving, "terminating": terminating}
-            target := map[string]any{"kind": "Pod", "namespace": pod.metadata.namespace, "name": pod.metadata.name}
-            for _, address := range unique(append(map_extract(toSlice(pod.status.podIPs), "ip"), pod.status.podIP)) {
-              endpoint := map[string]any{"addresses": []any{address}, "conditions": conditions, "targetRef": target}
-              if pod.spec.nodeName {
-                endpoint["nodeName"] = pod.spec.nodeName
-              }
-              if tostring(address) contains ":" {
-                endpoints["IPv6"] = append(endpoints["IPv6"], endpoint)
-              } else if address {
-                endpoints["IPv4"] = append(endpoints["IPv4"], endpoint)
-              }
-            }
-          }
-          return endpoints
-        }
-      %%}
-
-  util-gateway-service-names:
-    template: |
-      {%- import "util-gateway-ports" for MaxAddresses, NumberedService, ServiceName -%}
-      {%- import "util-gateway-routability" for IsRestricted, Routability, RoutabilityKey -%}
-      {%- import "util-gateway-service-addresses" for AssignedAddresses, Family, RequestedAddress -%}
-      {%%
-        // One Service of a Gateway. Address is the requested IP address or "", and Existing the object or nil.
-        type GatewayService struct {
-          Name, Address string
-          Existing any
-        }
-
-        // How well a Service suits an address, from 0 (no other can have it) to 6 (it does not exist).
-        var distance = func(service any, address string, isRestricted bool) int {
-          switch {
-          case isNil(service):
-            return 6
-          case isRestricted and service.spec["type"] != "ClusterIP":
-            return 5
-          case not isRestricted and not isNil(service.metadata.annotations[RoutabilityKey]):
-            return 5
-          case isRestricted and toSlice(service.spec.clusterIPs) contains address:
-            return 0
-          case RequestedAddress(service) == address:
-            return 1
-          case AssignedAddresses(service) contains address:
-            return 2
-          case address == "" or toSlice(service.spec.ipFamilies) contains Family(address):
-            return 3
-          }
-          return 4
-        }
-
-        // One Service for each entry of spec.addresses, and at least one.
-        var GatewayServices = func(gateway resources.gateways.T) []GatewayService {
-          services := []GatewayService{}
-          for _, address := range toSlice(gateway.spec.addresses) {
-            services = append(services, GatewayService{Address: tostring(address.value)})
-          }
-          if not services {
-            services = append(services, GatewayService{})
-          }
-          existing, isTaken := []any{}, map[int]bool{}
-          for number := 0; number < max(MaxAddresses, len(services)); number++ {
-            existing = append(existing, NumberedService(gateway, number))
-          }
-          for wanted := 0; len(isTaken) < len(services); wanted++ {
-            for i, service := range services {
-              isRestricted := IsRestricted(Routability(gateway, i))
-              for number := 0; services[i].Name == "" and number < len(existing); number++ {
-                if not isTaken[number] and distance(existing[number], service.Address, isRestricted) == wanted {
-                  services[i] = GatewayService{ServiceName(gateway, number), service.Address, existing[number]}
-                  isTaken[number] = true
-                }
-              }
-            }
-          }
-          return services
-        }
-      %%}
-
   util-gateway-services:
     template: |
       {%- import "util-gateway" for Group -%}
       {%- import "util-gateway-pods" for PodEndpoints -%}
-      {%- import "util-gateway-service-names" for GatewayService -%}
       {%- import "util-gateway-scoped-settings" for ScopedSettings -%}
+      {%- import "util-gateway-service-names" for GatewayService -%}
+      {%- import "util-gateway-service-records" -%}
       {%- import "util-names" for BoundedName -%}
       {%%
+        // The metadata of an object that the Gateway owns.
         var metadata = func(gateway resources.gateways.T, name string, labels map[string]any) map[string]any {
           labels[Group + "/gateway-name"] = BoundedName(gateway.metadata.name, 63)
           labels[Group + "/gateway-class-name"] = BoundedName(gateway.spec.gatewayClassName, 63)
@@ -137,7 +49,7 @@ templateSnippets:
           return ports
         }
 
-        var existingPorts = func(service any) Ports {
+        var existingPorts = func(service KubeService) Ports {
           podPorts, udp := map[int]int{}, map[int]bool{}
           for _, each := range service.spec.ports {
             if isdigit(tostring(each.targetPort)) {
@@ -148,12 +60,13 @@ templateSnippets:
           return Ports{podPorts, udp}
         }
 
+        // A selector works only in the namespace of the HAProxy pods.
         var hasSelector = func(gateway resources.gateways.T) bool {
           isBesidePods := gateway.metadata.namespace == extraContext.controllerNamespace
           return isBesidePods and len(keys(extraContext.gateway.service.podSelector)) > 0
         }
 
-        // Returns nil if neither the listeners nor the existing Service have a port.
+        // The Service to apply, or nil if neither the listeners nor the existing Service have a port.
         var ServiceObject = func(gateway resources.gateways.T, service GatewayService, listening Ports) any {
           ports := servicePorts(listening)
           selector := extraContext.gateway.service.podSelector
@@ -197,6 +110,7 @@ templateSnippets:
           return isSelected
         }
 
+        // The slices that lead the Service to the HAProxy pods, or nil if it needs none.
         var EndpointSlices = func(gateway resources.gateways.T, service GatewayService, listening Ports) []any {
           if not listening.PodPorts or hasSelectedEndpoints(gateway, service) {
             return nil

@@ -8,6 +8,7 @@ templateSnippets:
       {%- import "util-gateway-public-ports" for PublicPort -%}
       {%- import "util-gateway-records" -%}
       {%%
+        // Whether the Gateway names the shared address's class.
         // The class outlasts the library for a moment. Its label keeps its Gateways from getting load balancers then.
         var HasSharedClass = func(gateway resources.gateways.T) bool {
           name := tostring(gateway.spec.gatewayClassName)
@@ -15,10 +16,12 @@ templateSnippets:
           return name == SharedClassName() or label == "true"
         }
 
+        // A Gateway that already has a Service of its own keeps it.
         var SharesAddress = func(gateway resources.gateways.T) bool {
           return HasSharedClass(gateway) and isNil(FirstService(gateway))
         }
 
+        // Why the Gateway cannot use the shared address, or nil.
         var SharedGatewayProblem = func(gateway GatewayObject) Fault {
           if toSlice(extraContext | dig("sharedAddress", "namespaces")) not contains gateway.metadata.namespace {
             const problem = "This namespace may not use the shared address. "
@@ -41,6 +44,7 @@ templateSnippets:
           return nil
         }
 
+        // Why the shared address cannot serve the listener, or nil.
         var SharedListenerProblem = func(listener Listener) Fault {
           plain, secure := toint(extraContext.publicPorts.http), toint(extraContext.publicPorts.https)
           message := sprintf("The shared address has only HTTP on port %d and HTTPS on port %d", plain, secure)

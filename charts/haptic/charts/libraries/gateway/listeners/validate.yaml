@@ -24,6 +24,7 @@ templateSnippets:
           "TCP": {"TCPRoute"},
         }
 
+        // Sets the kinds of route that may attach.
         var readKinds = func(listener Listener, spec ListenerSpec) {
           supported := routeKinds[spec.protocol]
           if listener.mode == "Terminate" {
@@ -44,7 +45,7 @@ templateSnippets:
           listener.kinds = kinds
         }
 
-        // One valid certificate is enough to serve the listener.
+        // Sets the certificates. A single valid one is enough to serve the listener.
         var readCertificates = func(listener Listener, owner GatewayObject, spec ListenerSpec) {
           certificates, names := []ObjectRef{}, []string{}
           for _, ref := range spec.tls.certificateRefs {
@@ -62,6 +63,7 @@ templateSnippets:
           }
         }
 
+        // The entry of spec.tls.frontend for a port, or else the default, or nil.
         var validationOf = func(gateway GatewayObject, port int) any {
           validation := gateway.spec.tls.frontend["default"].validation
           for _, override := range gateway.spec.tls.frontend.perPort {
@@ -72,6 +74,7 @@ templateSnippets:
           return validation
         }
 
+        // Sets the CAs against which an HTTPS listener checks client certificates.
         var readClientValidation = func(listener Listener, gateway GatewayObject) {
           validation := validationOf(gateway, listener.port)
           if isNil(validation) {
@@ -96,9 +99,9 @@ templateSnippets:
           }
         }
 
-        // Closes a listener whose options would make another implementation reject clients.
-        var checkOptions = func(listener Listener, options map[string]any) {
-          for key, value := range options {
+        // Rejects a listener whose options would make another implementation reject clients.
+        var checkOptions = func(listener Listener, tls ListenerTLS) {
+          for key, value := range tls.options {
             isIstio := key == "gateway.istio.io/tls-terminate-mode"
             isMutual := isIstio and (value == "ISTIO_MUTUAL" or value == "MUTUAL" and not listener.requiredCAs)
             if isMutual or hasPrefix(key, "kgateway.dev/verify-") {
@@ -109,6 +112,7 @@ templateSnippets:
           }
         }
 
+        // Rejects the listener unless the message is "".
         // The listener keeps its hostname, so that no wildcard listener serves it without the protection.
         var closeListener = func(listener Listener, message string) {
           problem := Problem("UnsupportedValue", "The listener fails closed, because " + message)
@@ -121,6 +125,7 @@ templateSnippets:
           return sha256(ObjectKey(owner) + "/" + name)[:24]
         }
 
+        // Applies the annotations of port-options.yaml.
         var readPortOptions = func(listener Listener, gateway GatewayObject) {
           named := ListenerWithOption(gateway, DefaultCertificate, listener.port)
           if named != "" and listener.mode == "HTTPS" {
@@ -143,6 +148,7 @@ templateSnippets:
           }
         }
 
+        // Validates one listener of `owner`, which is the Gateway or one of its ListenerSets.
         var readListener = func(gateway GatewayObject, owner GatewayObject, spec ListenerSpec) Listener {
           listener := Listener{
             id: listenerID(owner, spec.name),
@@ -174,7 +180,7 @@ templateSnippets:
           if listener.mode == "HTTPS" or listener.mode == "Terminate" {
             readCertificates(listener, owner, spec)
             readClientValidation(listener, gateway)
-            checkOptions(listener, spec.tls.options)
+            checkOptions(listener, spec.tls)
           }
           if spec.hostname and not IsHostname(listener.hostname) {
             listener.rejected = Problem("UnsupportedValue", "The hostname must be a lower-case DNS name")
@@ -186,6 +192,8 @@ templateSnippets:
           return listener
         }
 
+        // Publishes the owner with its listeners, and enters it as a contender for their ports and slots
+        // (holders.yaml). A `rejected` owner has no listeners.
         var PublishListeners = func(gateway GatewayObject, owner GatewayObject, rejected Fault) {
           listeners := []Listener{}
           if not rejected {

@@ -1,6 +1,23 @@
+# Validates each BackendTLSPolicy and writes its status. ../routes/backend-tls.yaml applies it to backends.
 requires: [gatewayClasses, gateways, referenceGrants, backendTLSPolicies]
 templateSnippets:
-  # Publishes each policy under its own key, and the oldest under each NAMESPACE/SERVICE/PORT NAME that it targets.
+  util-gateway-tls-policy:
+    requires: []
+    template: |
+      {%- import "util-gateway-records" -%}
+      {%%
+        // A BackendTLSPolicy after its validation.
+        type TLSPolicy record {
+          // `names` has the encoded subjectAltNames, or is "" if HAProxy's own check of the hostname is enough.
+          key, hostname, caFile, names string
+          // Each is NAMESPACE/SERVICE/PORT NAME, with an empty name for all ports.
+          targets []string
+          // They turn Accepted and ResolvedRefs false.
+          rejected, unresolved Fault
+        }
+      %%}
+
+  # Publishes each policy under its own key, and the oldest under each of its targets.
   route-inputs-530-gateway-backend-tls:
     incremental:
       source: backendTLSPolicies
@@ -11,6 +28,8 @@ templateSnippets:
     template: |
       {%- import "util-gateway" -%}
       {%- import "util-gateway-certificates" for RegisterCAs -%}
+      {%- import "util-gateway-records" -%}
+      {%- import "util-gateway-tls-policy" -%}
       {%- import "util-gateway-unknown-fields" for ClosingMessage, UnknownFields -%}
       {%- import "util-kept-policies" for KeptRank, OwnTargets -%}
       {%- import "util-names" for AgeRank, IsHostname -%}
@@ -18,7 +37,7 @@ templateSnippets:
         var object any = item
         validation := object.spec.validation
         var caFile string
-        var unresolved any
+        var unresolved Fault
         if not renderSubject.rejected {
           caFile, _, unresolved = RegisterCAs(object, validation.caCertificateRefs, "InvalidKind")
         }
@@ -26,7 +45,7 @@ templateSnippets:
           caFile = "@system-ca"
         }
 
-        var rejected any
+        var rejected Fault
         if renderSubject.rejected {
           rejected = Problem("Invalid", "The policy is quarantined. See its Events.")
         } else if message := ClosingMessage(UnknownFields(object)); message != "" {
@@ -39,6 +58,7 @@ templateSnippets:
           rejected = Problem("NoValidCACertificate", "None of spec.validation.caCertificateRefs is valid")
         }
 
+        // gateway-verify-san.lua reads this encoding.
         names := []string{}
         for _, name := range validation.subjectAltNames {
           if name["type"] == "URI" {
@@ -52,16 +72,17 @@ templateSnippets:
           names = []string{}
         }
 
-        targetsOf := func(refs []any) []string {
+        targetsOf := func(refs []ParentRef) []string {
           services := refs | filter(ref => not ref.group and ref.kind == "Service")
-          return services | map(ref => object.metadata.namespace + "/" + ref.name + "/" + tostring(ref.sectionName))
+          return services | map(ref => object.metadata.namespace + "/" + ref.name + "/" + ref.sectionName)
         }
         targets := targetsOf(OwnTargets(object))
-        policy := map[string]any{
-          "key": ObjectKey(object), "targets": targets, "rejected": rejected, "unresolved": unresolved,
-          "hostname": validation.hostname, "caFile": caFile, "names": join(names, ","),
+        policy := TLSPolicy{
+          key: ObjectKey(object), targets: targets, rejected: rejected, unresolved: unresolved,
+          hostname: validation.hostname, caFile: caFile, names: join(names, ","),
         }
         shared.Publish("policies", ObjectKey(object), policy)
+        // spec.targetRefs also has the targets that the policy has left. See kept.yaml.
         for _, target := range targetsOf(toSlice(object.spec.targetRefs)) {
           rank := KeptRank(object)
           if targets contains target {
@@ -72,6 +93,7 @@ templateSnippets:
         }
       -%%}
 
+  # Writes status.ancestors, with an entry for each Gateway whose routes use one of the policy's targets.
   status-patches-530-gateway-backend-tls:
     incremental:
       source: backendTLSPolicies
@@ -79,41 +101,41 @@ templateSnippets:
       effects: [recordEvent, statusPatch]
     template: |
       {%- import "util-gateway" -%}
+      {%- import "util-gateway-records" -%}
       {%- import "util-gateway-status-entries" for PatchStatusEntries -%}
+      {%- import "util-gateway-tls-policy" -%}
       {%- import "util-gateway-unknown-fields" for ReportUnknownFields, UnknownFields -%}
       {%%-
         const maxAncestors = 16
-        policy, _ := shared.Select("gateway-backend-tls", "policies", ObjectKey(item))
+        published, _ := shared.Select("gateway-backend-tls", "policies", ObjectKey(item))
+        var policy TLSPolicy = published
         rejected, unresolved := policy.rejected, policy.unresolved
-        users, missing := map[string]bool{}, 0
+        gateways, missingPorts := map[string]bool{}, 0
         for _, target := range policy.targets {
           parts := split(target, "/")
-          var service any = resources.services.GetSingle(parts[0], parts[1])
-          if service and parts[2] != "" and map_extract(toSlice(service.spec.ports), "name") not contains parts[2] {
-            message := "The Service " + parts[1] + " has no port named " + toJSON(parts[2])
+          namespace, name, portName := parts[0], parts[1], parts[2]
+          var service any = resources.services.GetSingle(namespace, name)
+          if service and portName != "" and map_extract(toSlice(service.spec.ports), "name") not contains portName {
+            message := "The Service " + name + " has no port named " + toJSON(portName)
             recordEvent(item, "TargetNotFound", message + ", so this policy does not apply to it. Check sectionName.")
             unresolved = fallback(unresolved, Problem("TargetNotFound", message))
-            missing++
-            if missing == len(policy.targets) {
+            missingPorts++
+            if missingPorts == len(policy.targets) {
               rejected = fallback(rejected, Problem("TargetNotFound", message))
             }
             // Every Gateway that uses the Service may have been meant.
-            for _, gateway := range shared.SelectValues("routes", "gateway-users/" + parts[0] + "/" + parts[1] + "/") {
-              users[gateway] = true
-            }
-            continue
-          }
-          if winner, _ := shared.Select("gateway-backend-tls", "targets", target); winner.key != policy.key {
+            target = namespace + "/" + name + "/"
+          } else if winner, _ := shared.Select("gateway-backend-tls", "targets", target); winner.key != policy.key {
             rejected = Problem("Conflicted", "The older " + winner.key + " has the same target")
           }
           for _, gateway := range shared.SelectValues("routes", "gateway-users/" + target) {
-            users[gateway] = true
+            gateways[gateway] = true
           }
         }
 
         controllerName := extraContext.gatewayClass.controllerName
         ancestors := []any{}
-        for _, gateway := range keys(users)[:min(len(users), maxAncestors)] {
+        for _, gateway := range keys(gateways)[:min(len(gateways), maxAncestors)] {
           parts := split(gateway, "/")
           ancestors = append(ancestors, map[string]any{
             "ancestorRef": map[string]any{"group": Group, "kind": parts[0], "namespace": parts[1], "name": parts[2]},

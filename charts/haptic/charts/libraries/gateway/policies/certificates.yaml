@@ -1,3 +1,4 @@
+# Resolves the references of Gateway API objects to certificates and to CA certificates.
 requires: [gatewayClasses, gateways, referenceGrants]
 templateSnippets:
   # Returns the certificates of a Secret, ConfigMap or ClusterTrustBundle as `bundle`, or "" if any is unreadable.
@@ -14,6 +15,7 @@ templateSnippets:
           secret := CurrentObject("secrets", props.namespace, props.name)
           text, _ = b64decode(secret | dig_string("", "data", "ca.crt"))
         } else if props.kind == "ClusterTrustBundle" {
+          // The library cluster-trust-bundles adds the `text`.
           found := map[string]any{"name": props.name}
           _ = render_glob "gateway-trust-bundle-*" inherit_context
           text = tostring(found["text"])
@@ -53,13 +55,16 @@ templateSnippets:
           return certificate, nil
         }
 
-        var readCA = func(target Reference) any {
+        // The object that a reference names, with the result of route-data-420-gateway-ca.
+        type resolvedCA record { kind, namespace, name, bundle string; hasRoot bool; expiries any }
+
+        var readCA = func(target Reference) resolvedCA {
           reference := map[string]any{"kind": target.Kind, "namespace": target.Namespace, "name": target.Name}
           return merge(shared.Call("route-data-420-gateway-ca", reference), reference)
         }
 
-        var resolveTrustBundle = func(ref any, kindReason string) (any, Fault) {
-          subject := "ClusterTrustBundle " + tostring(ref.name)
+        var resolveTrustBundle = func(ref ObjectRef, kindReason string) (resolvedCA, Fault) {
+          subject := "ClusterTrustBundle " + ref.name
           if not glob_match(templateSnippets, "gateway-trust-bundle-*") {
             const value = "controller.templateLibraries.clusterTrustBundles.enabled"
             return nil, Problem(kindReason, subject + " needs the Helm value " + value + " and a cluster with that API")
@@ -71,7 +76,7 @@ templateSnippets:
           return nil, Problem("InvalidCACertificateRef", subject + " does not exist or has no valid spec.trustBundle")
         }
 
-        var resolveCA = func(from KubeObject, ref any, kindReason string) (any, Fault) {
+        var resolveCA = func(from KubeObject, ref ObjectRef, kindReason string) (resolvedCA, Fault) {
           target := ReadReference(from, ref, "", "ConfigMap")
           if target.Group == "certificates.k8s.io" and target.Kind == "ClusterTrustBundle" {
             return resolveTrustBundle(ref, kindReason)
@@ -87,11 +92,11 @@ templateSnippets:
         }
 
         // Registers the valid CA certificates as one file. Returns its path ("" for none), its content and the first
-        // problem.
+        // problem. `kindReason` is the reason for a reference to an unsupported kind.
         var RegisterCAs = func(from KubeObject, refs any, kindReason string) (string, string, Fault) {
           bundle, hasRoot := "", false
           sources := []CASource{}
-          var problem any
+          var problem Fault
           for _, ref := range refs {
             if ca, invalid := resolveCA(from, ref, kindReason); invalid {
               problem = fallback(problem, invalid)

@@ -5,11 +5,12 @@ requires: [gatewayClasses, gateways, referenceGrants]
 templateSnippets:
   util-gateway-client-headers:
     template: |
+      {%- import "util-gateway-records" -%}
       {%%
         const ClientHeaders = "gateway.haproxy-haptic.org/client-certificate-headers"
 
         // The annotation's value, or "" if it is absent or invalid.
-        var ClientHeaderDetail = func(gateway any) string {
+        var ClientHeaderDetail = func(gateway KubeObject) string {
           if value := tostring(gateway.metadata.annotations[ClientHeaders]); value == "identity" or value == "full" {
             return value
           }
@@ -17,6 +18,7 @@ templateSnippets:
         }
       %%}
 
+  # Publishes both values for each port of a Gateway that has the annotation.
   routes-515-gateway-client-headers:
     incremental:
       source: gateways
@@ -46,6 +48,7 @@ templateSnippets:
         }
       -%%}
 
+  # Loads the script, and sets the variables.
   global-settings-515-gateway-client-headers:
     template: |
       {%- import "util-lua" for LoadLua -%}
@@ -58,6 +61,7 @@ templateSnippets:
         }
       -%%}
 
+  # Sets the headers on the requests of a port that has an entry.
   frontend-extra-030-gateway-client-headers:
     template: |
       {%- import "util-optional-maps" for MapPath -%}

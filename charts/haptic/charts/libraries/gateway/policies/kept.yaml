@@ -4,20 +4,23 @@ templateSnippets:
   util-kept-policies:
     template: |
       {%- import "util-names" for AgeRank -%}
+      {%- import "util-object-records" for KubeObject -%}
       {%%
         const marker = "haproxy-haptic.org/kept"
 
-        var IsDeletedPolicy = func(policy any) bool {
+        // Whether the policy exists only because the controller keeps it.
+        var IsDeletedPolicy = func(policy KubeObject) bool {
           return policy[marker].deleted == true
         }
 
-        var OwnTargets = func(policy any) []any {
-          refs := toSlice(policy.spec.targetRefs)
+        // The targets that the policy itself names.
+        var OwnTargets = func(policy KubeObject) []any {
+          refs := toSlice(dig(policy, "spec", "targetRefs"))
           return refs[:toint(fallback(policy[marker].ownTargets, len(refs)))]
         }
 
         // On a target that it has left, a policy ranks after all others.
-        var KeptRank = func(policy any) string {
+        var KeptRank = func(policy KubeObject) string {
           return "kept " + AgeRank(policy)
         }
       %%}

@@ -1,9 +1,11 @@
+# Writes the crt-list lines with which HAProxy chooses a listener's certificate by the SNI name.
 templateSnippets:
   util-gateway-listener-certificates:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%- import "util-certificates" -%}
       {%- import "util-gateway-conflicts" for Slot -%}
+      {%- import "util-gateway-keys" -%}
       {%- import "util-gateway-records" -%}
       {%- import "util-gateway-served" for ListenerFor -%}
       {%- import "util-names" for IsHostname -%}
@@ -40,10 +42,11 @@ templateSnippets:
         var othersRSAHosts = func(gatewayKey string, listener Listener, wildcard string) []string {
           cell := "rsa-listeners/" + gatewayKey + " " + Slot(listener.port, wildcard)
           var below []Listener = shared.SelectValues("gateway-parents", cell)
-          others := below | filter(each => split(each.parent, "/")[1] != split(listener.parent, "/")[1])
+          others := below | filter(each => NamespaceOf(each.parent) != NamespaceOf(listener.parent))
           return sort_strings(others | map(each => each.hostname))
         }
 
+        // `filters` has the SNI names of the line, and with "!" those that it excludes.
         var lineOf = func(certificate Certificate, filters string, alpn string) string {
           if alpn == "" {
             return CertificateLine(certificate, filters, "", "")
@@ -93,6 +96,7 @@ templateSnippets:
             certificates = append(certificates, LoadCertificate(ref.namespace, ref.name))
           }
           publish := func(line string, rank string) { shared.PublishRanked(list, strip(line), rank, line) }
+          // The port's default certificate is that of the listener that is named for it, or that has no hostname.
           if listener.defaultListener == listener.id or not listener.defaultListener and listener.hostname == "" {
             for position, certificate := range defaultCertificates(certificates, listener.hostname) {
               publish(lineOf(certificate, "*", listener.alpn), sprintf("* %02d", position))
@@ -100,7 +104,7 @@ templateSnippets:
           }
 
           byName := certificatesByName(gatewayKey, listener, certificates)
-          sharingByPEM := map[string][]string{}
+          namesByPEM := map[string][]string{}
           for name, named := range byName {
             for position, certificate := range named {
               filters, excluded := name, []string{}
@@ -116,11 +120,11 @@ templateSnippets:
               } else if len(named) > 1 or filters != name {
                 publish(lineOf(certificate, filters, listener.alpn), sprintf("%s %02d", name, position))
               } else {
-                sharingByPEM[certificate.PEM] = append(sharingByPEM[certificate.PEM], name)
+                namesByPEM[certificate.PEM] = append(namesByPEM[certificate.PEM], name)
               }
             }
           }
-          for _, names := range sharingByPEM {
+          for _, names := range namesByPEM {
             certificate := byName[names[0]][0]
             for _, filters := range joinNames(sort_strings(names)) {
               publish(lineOf(certificate, filters, listener.alpn), split(filters, " ")[0] + " 00")

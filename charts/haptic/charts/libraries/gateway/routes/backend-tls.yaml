@@ -6,17 +6,8 @@ templateSnippets:
       {%- import "util-gateway" for Reference -%}
       {%- import "util-gateway-attach" for Attachment -%}
       {%- import "util-gateway-records" -%}
+      {%- import "util-gateway-tls-policy" -%}
       {%%
-        // A BackendTLSPolicy after its validation.
-        type TLSPolicy record {
-          // `names` has the encoded subjectAltNames, or is "" if HAProxy's own check of the hostname is enough.
-          key, hostname, caFile, names string
-          // Each is NAMESPACE/SERVICE/PORT NAME, with an empty name for all ports.
-          targets []string
-          // They turn Accepted and ResolvedRefs false.
-          rejected, unresolved Fault
-        }
-
         // Whether a policy targets any port of the Service.
         var IsTLSTarget = func(target Reference) bool {
           _, found := shared.Select("gateway-backend-tls", "targeted-services", target.Namespace + "/" + target.Name)

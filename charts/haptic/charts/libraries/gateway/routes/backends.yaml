@@ -16,6 +16,7 @@ templateSnippets:
       {%- import "util-gateway-rule-backend" for RuleBackend -%}
       {%- import "util-gateway-stale-policies" for AwaitsTLSPolicies -%}
       {%- import "util-gateway-tls-backends" -%}
+      {%- import "util-gateway-tls-policy" -%}
       {%- import "util-milliseconds" for Milliseconds -%}
       {%- import "util-permitted-backend" for ExternalNameProblem -%}
       {%- import "util-publish-hop-values" for PublishHopValues -%}

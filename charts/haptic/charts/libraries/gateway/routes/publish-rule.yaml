@@ -23,13 +23,13 @@ templateSnippets:
       {%- import "util-gateway-backends" for ErrorBackend -%}
       {%- import "util-gateway-claims" for ClaimMatches -%}
       {%- import "util-gateway-closed-form" for CloseMatches -%}
-      {%- import "util-gateway-matches" for Match, ReadMatches -%}
+      {%- import "util-gateway-matches" for ReadMatches -%}
       {%- import "util-gateway-records" -%}
       {%- import "util-gateway-route-options" -%}
       {%- import "util-gateway-rules" for DraftOf, PublishTranslated, RuleID, TranslateRule -%}
       {%- import "util-gateway-validate" for RuleError -%}
       {%- import "util-gateway-waiting-rule" -%}
-      {%- import "util-gateway-waits" for Wait, WaitOf -%}
+      {%- import "util-gateway-waits" for WaitOf -%}
       {%- import "util-route" for Route -%}
       {%- import "util-route-draft" for RouteDraft -%}
       {%%

@@ -1,3 +1,4 @@
+# The status of a GatewayClass: whether it is accepted, and its supportedFeatures.
 templateSnippets:
   status-patches-500-gateway-classes:
     requires: [gatewayClasses, gateways, referenceGrants]

@@ -1,3 +1,4 @@
+# Writes the status of routes and policies, in which each controller has its own entries.
 templateSnippets:
   util-gateway-status-entries:
     requires: [gatewayClasses, gateways, referenceGrants]

@@ -1,17 +1,28 @@
+# Writes the status of Gateways and ListenerSets, with that of their listeners.
 requires: [gatewayClasses, gateways, referenceGrants]
 templateSnippets:
+  util-gateway-parent-status:
+    template: |
+      {%%
+        // The status of a Gateway or ListenerSet.
+        type ParentStatus record { addresses, conditions, listeners []any; attachedListenerSets int }
+      %%}
+
   util-gateway-status:
     template: |
       {%- import "util-gateway" -%}
       {%- import "util-gateway-conflicts" for IsValid -%}
+      {%- import "util-gateway-parent-status" -%}
       {%- import "util-gateway-records" -%}
       {%- import "util-gateway-served" for Overlaps -%}
       {%- import "util-gateway-status-entries" for LaggingConditions -%}
       {%%
+        // The names of the invalid listeners.
         var InvalidListeners = func(parent ListenerOwner) []any {
           return parent.listeners | reject(listener => IsValid(listener)) | map_extract("name")
         }
 
+        // A problem if no listener is valid.
         var ListenersProblem = func(parent ListenerOwner) Fault {
           if len(InvalidListeners(parent)) == len(parent.listeners) {
             return Problem("ListenersNotValid", "No listener is valid. See status.listeners.")
@@ -19,6 +30,7 @@ templateSnippets:
           return nil
         }
 
+        // An accepted parent names its invalid listeners in the message.
         var AcceptedCondition = func(object KubeObject, parent ListenerOwner, rejected Fault) any {
           if invalid := InvalidListeners(parent); invalid and not rejected {
             return TrueCondition(object, "Accepted", "ListenersNotValid", "Invalid listeners: " + join(invalid, ", "))
@@ -53,12 +65,12 @@ templateSnippets:
         }
 
         // Adds the listeners to the status of a Gateway or ListenerSet, and writes it.
-        var PatchParentStatus = func(object KubeObject, parent ListenerOwner, status map[string]any) {
+        var PatchParentStatus = func(object KubeObject, parent ListenerOwner, status ParentStatus) {
           listeners := []any{}
           for _, listener := range parent.listeners {
             listeners = append(listeners, listenerStatus(object, parent.gateway.key, listener))
           }
-          status["listeners"] = listeners
+          status.listeners = listeners
           failed := Problem("Pending", "The HAProxy pods did not accept the latest configuration")
           variants := map[string]any{
             "enforced": status,
@@ -66,126 +78,6 @@ templateSnippets:
             "deployFailed": map[string]any{"conditions": []any{Condition(object, "Programmed", failed)}},
           }
           statusPatch(object, variants, nil, map[string]any{"addresses": extraContext.gateway.addressGracePeriod})
-        }
-      %%}
-
-  util-gateway-addresses:
-    template: |
-      {%- import "util-gateway" for Problem -%}
-      {%- import "util-gateway-pods" for PodEndpoints -%}
-      {%- import "util-gateway-ports" for FirstService, MaxAddresses -%}
-      {%- import "util-gateway-service-names" for GatewayService, GatewayServices -%}
-      {%- import "util-gateway-service-settings" for SettingsOfService -%}
-      {%- import "util-names" for IsIP -%}
-      {%%
-        var assigned = func(service any) []any {
-          values := []any{}
-          isOnNodes := not extraContext.gateway.service.enabled or service.spec["type"] == "NodePort"
-          if isOnNodes and templateSnippets contains "routes-050-node-addresses" {
-            values = toSlice(sort_strings(shared.SelectValues("routes", "node-addresses")))
-          } else if not extraContext.gateway.service.enabled {
-            for _, endpoints := range PodEndpoints() {
-              values = append(values, map(endpoints, endpoint => endpoint.addresses[0])...)
-            }
-          } else if service.spec["type"] == "LoadBalancer" {
-            for _, each := range service.status.loadBalancer.ingress {
-              values = append(values, each.ip, each.hostname)
-            }
-          } else {
-            values = toSlice(service.spec.clusterIPs)
-          }
-          return values | reject(value => not value)
-        }
-
-        var unassigned = func(service GatewayService) any {
-          message := "Waiting for the Gateway's Service to get an address"
-          if extraContext.gateway.service.enabled and not service.Existing {
-            message = "The Service " + service.Name + " does not exist yet. See the Gateway's Events."
-          }
-          return Problem("AddressNotAssigned", message)
-        }
-
-        var statusAddresses = func(values []any) []any {
-          types := map[bool]string{true: "IPAddress", false: "Hostname"}
-          addresses := []any{}
-          for _, value := range unique(values) {
-            addresses = append(addresses, map[string]any{"type": types[IsIP(value)], "value": value})
-          }
-          return addresses[:min(len(addresses), MaxAddresses)]
-        }
-
-        var SharedAddresses = func() ([]any, any) {
-          found := map[string]any{}
-          _ = render_glob "gateway-shared-addresses-*" inherit_context
-          if not found.addresses {
-            return []any{}, Problem("AddressNotAssigned", "Waiting for the release's Service to get an address")
-          }
-          return statusAddresses(toSlice(found.addresses)), nil
-        }
-
-        // Returns status.addresses, and a problem if a requested address is missing.
-        var Addresses = func(services []GatewayService) ([]any, any) {
-          values := []any{}
-          var problem any
-          for _, service := range services {
-            requested, available := service.Address, assigned(service.Existing)
-            if requested == "" and available {
-              values = append(values, available...)
-            } else if requested == "" {
-              problem = fallback(problem, unassigned(service))
-            } else if available contains requested {
-              values = append(values, requested)
-            } else {
-              problem = Problem("AddressNotUsable", "The load balancer has not assigned the address " + requested)
-            }
-          }
-          return statusAddresses(values), problem
-        }
-
-        // A problem if a Service lacks configured settings because they would replace its load balancer.
-        var OutdatedService = func(gateway resources.gateways.T, services []GatewayService) any {
-          for _, service := range services {
-            kept := SettingsOfService(gateway, service.Address, service.Existing).Kept
-            if kept and extraContext.gateway.service.enabled {
-              message := sprintf(
-                "The Service %s keeps its load balancer, which may be more public than configured. It differs in %s. " +
-                "Delete the Service to get a new load balancer and address.", service.Name, join(kept, ", "))
-              return Problem("RecreationRequired", message)
-            }
-          }
-          return nil
-        }
-
-        // A Gateway that names an unknown class keeps its Service, so it keeps reporting that Service's addresses.
-        var PatchStatusWithoutClass = func(gateway resources.gateways.T) {
-          class := tostring(gateway.spec.gatewayClassName)
-          if resources.gatewayClasses.GetSingle(class) or not FirstService(gateway) {
-            return
-          }
-          message := "The GatewayClass " + class + " does not exist. Create it, or change spec.gatewayClassName."
-          addresses, _ := Addresses(GatewayServices(gateway))
-          conditions := []any{
-            condition("Accepted", "Unknown", "Pending", message, gateway.metadata.generation, ""),
-            condition("Programmed", "False", "Pending", message, gateway.metadata.generation, ""),
-          }
-          status := map[string]any{"addresses": addresses, "conditions": conditions}
-          statusPatch(gateway, map[string]any{"rendered": status})
-        }
-      %%}
-
-  util-gateway-lost-parameters:
-    template: |
-      {%- import "util-gateway" for Problem -%}
-      {%- import "util-gateway-parameters" for GatewayParameters -%}
-      {%- import "util-gateway-records" -%}
-      {%%
-        // A problem if an accepted Gateway is served without its parameters.
-        var LostParameters = func(gateway resources.gateways.T, parent ListenerOwner) Fault {
-          problem := GatewayParameters(gateway).Problem
-          if not problem or parent.gateway.rejected or parent.gateway.isShared {
-            return nil
-          }
-          return Problem(problem.reason, problem.message + " The Gateway is served with its Service's last settings.")
         }
       %%}
 
@@ -198,9 +90,10 @@ templateSnippets:
       {%- import "util-gateway" -%}
       {%- import "util-gateway-addresses" for Addresses, OutdatedService, PatchStatusWithoutClass, SharedAddresses -%}
       {%- import "util-gateway-cells" for SelectParent -%}
-      {%- import "util-gateway-lost-parameters" for LostParameters -%}
       {%- import "util-gateway-filter-status" for WithFilterFaults -%}
       {%- import "util-gateway-ignored" for WarnOfGatewayFields -%}
+      {%- import "util-gateway-lost-parameters" for LostParameters -%}
+      {%- import "util-gateway-parent-status" -%}
       {%- import "util-gateway-records" -%}
       {%- import "util-gateway-routability-status" for MissingClusterIP, ReportRoutability -%}
       {%- import "util-gateway-service-names" for GatewayServices -%}
@@ -216,11 +109,15 @@ templateSnippets:
         if problem := own.gateway.rejected; problem.reason == "InvalidParameters" {
           recordEvent(item, problem.reason, problem.message)
         }
+
+        // Accepted. A Gateway needs no valid listener of its own if a ListenerSet has one.
         attachedSets := shared.Count("gateway-parents", "sets/" + own.key)
         rejected := own.gateway.rejected
         if attachedSets == 0 {
           rejected = fallback(rejected, ListenersProblem(own))
         }
+
+        // Programmed
         services := GatewayServices(item)
         addresses, unusable := Addresses(services)
         unusable = fallback(MissingClusterIP(item, services), unusable)
@@ -232,14 +129,14 @@ templateSnippets:
         } else if rejected {
           unusable = Problem("Invalid", rejected.message)
         }
+
+        // ResolvedRefs
         unresolved := own.gateway.unresolved
-        insecure := false
         for _, listener := range own.listeners {
           if listener.unresolved and not unresolved {
             message := "Listener " + listener.name + ": " + listener.unresolved.message
             unresolved = Problem("ListenersNotResolved", message)
           }
-          insecure = insecure or listener.insecureFallback
         }
 
         conditions := []any{
@@ -247,7 +144,7 @@ templateSnippets:
           Condition(item, "Programmed", unusable),
           Condition(item, "ResolvedRefs", unresolved),
         }
-        if insecure {
+        if own.listeners | filter(each => each.insecureFallback) {
           message := "Clients without a valid certificate are accepted"
           warning := TrueCondition(item, "InsecureFrontendValidationMode", "ConfigurationChanged", message)
           conditions = append(conditions, warning)
@@ -256,11 +153,11 @@ templateSnippets:
           conditions = append(conditions, Condition(item, "haproxy-haptic.org/ServiceUpToDate", outdated))
           recordEvent(item, outdated.reason, outdated.message)
         }
-        status := map[string]any{"addresses": addresses, "conditions": conditions}
+        status := ParentStatus{addresses: addresses, conditions: conditions}
         ReportRoutability(item, services, status)
         // The field exists only in CRD versions that have ListenerSets.
         if templateSnippets contains "status-patches-511-listener-sets" {
-          status["attachedListenerSets"] = attachedSets
+          status.attachedListenerSets = attachedSets
         }
         PatchParentStatus(item, own, status)
       -%%}
@@ -273,6 +170,7 @@ templateSnippets:
       {%- import "util-gateway-cells" for SelectParent -%}
       {%- import "util-gateway-filter-status" for WithFilterFaults -%}
       {%- import "util-gateway-ignored" for WarnOfListenerFields -%}
+      {%- import "util-gateway-parent-status" -%}
       {%- import "util-gateway-records" -%}
       {%- import "util-gateway-status" -%}
       {%%-
@@ -285,6 +183,6 @@ templateSnippets:
           }
           rejected = fallback(rejected, ListenersProblem(parent))
           conditions := []any{AcceptedCondition(item, parent, rejected), Condition(item, "Programmed", rejected)}
-          PatchParentStatus(item, parent, map[string]any{"conditions": conditions})
+          PatchParentStatus(item, parent, ParentStatus{conditions: conditions})
         }
       -%%}

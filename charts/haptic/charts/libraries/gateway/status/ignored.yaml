@@ -11,11 +11,33 @@ templateSnippets:
       {%- import "util-gateway-service-settings" for SettingsOfService -%}
       {%- import "util-gateway-unknown-fields" for ReportUnknownFields, UnknownFields -%}
       {%%
+        // Annotations that other implementations copy from a Gateway to its Service.
         const balancerKeys = `(?i)load-?balancer|^service\.[\w.]*kubernetes\.io/|metallb|lb-?ipam|kube-vip|purelb`
         const providerKeys = `((istio|gke|azure)\.io|(google|oraclecloud|civo|tailscale)\.com)/`
 
         var warn = func(object KubeObject, field string, advice string) {
           recordEvent(object, "UnsupportedField", abbreviate(field, 700) + " has no effect. " + advice)
+        }
+
+        var warnOfTLS = func(owner GatewayObject, listener Listener, tls ListenerTLS) {
+          suffix := " of the listener " + listener.name
+          keysByProblem := map[string][]string{}
+          for key, value := range to_str_map(tls.options) {
+            if problem := OptionProblem(listener.mode, key, value); problem != "" {
+              keysByProblem[problem] = append(keysByProblem[problem], key)
+            }
+          }
+          for problem, names := range keysByProblem {
+            advice := fallback(listener.rejected.message, problem) + "."
+            warn(owner, "tls.options (" + join(names, ", ") + ")" + suffix, advice)
+          }
+          if listener.mode == "Passthrough" and tls.certificateRefs {
+            warn(owner, "tls.certificateRefs" + suffix, "Remove it, or set tls.mode to Terminate.")
+          }
+          if listener.skipsValidation {
+            const advice = "Only HTTPS listeners check client certificates. Use Passthrough, and let the pod check."
+            warn(owner, "For the listener " + listener.name + ", the Gateway's spec.tls.frontend", advice)
+          }
         }
 
         // `parent` is the resolved form of `owner`, which is the Gateway or one of its ListenerSets.
@@ -28,28 +50,12 @@ templateSnippets:
               warn(owner, "An entry of the annotation " + key, problem + ".")
             }
           }
-          for i, listener := range parent.listeners {
-            tls, suffix := owner.spec.listeners[i].tls, " of the listener " + listener.name
-            ignored := map[string][]string{}
-            for key, value := range to_str_map(tls.options) {
-              if problem := OptionProblem(listener.mode, key, value); problem != "" {
-                ignored[problem] = append(ignored[problem], key)
-              }
-            }
-            for problem, names := range ignored {
-              advice := fallback(listener.rejected.message, problem) + "."
-              warn(owner, "tls.options (" + join(names, ", ") + ")" + suffix, advice)
-            }
-            if listener.mode == "Passthrough" and tls.certificateRefs {
-              warn(owner, "tls.certificateRefs" + suffix, "Remove it, or set tls.mode to Terminate.")
-            }
-            if listener.skipsValidation {
-              const advice = "Only HTTPS listeners check client certificates. Use Passthrough, and let the pod check."
-              warn(owner, "For the listener " + listener.name + ", the Gateway's spec.tls.frontend", advice)
-            }
+          for position, listener := range parent.listeners {
+            warnOfTLS(owner, listener, owner.spec.listeners[position].tls)
           }
         }
 
+        // Warns of the annotations and labels that do not reach the Gateway's Service.
         var warnOfInfrastructure = func(gateway GatewayObject) {
           infrastructure, service := gateway.spec.infrastructure, SettingsOfService(gateway, "", nil)
           for key, value := range gateway.metadata.annotations {
@@ -72,6 +78,7 @@ templateSnippets:
           }
         }
 
+        // Warns of the Gateway's own settings, and of those of its listeners.
         var WarnOfGatewayFields = func(gateway GatewayObject, parent ListenerOwner) {
           WarnOfListenerFields(gateway, parent)
           warnOfInfrastructure(gateway)

@@ -1,19 +1,23 @@
+# Reports whether each address of a Gateway has the routability that it requests. See ../listeners/routability.yaml.
 templateSnippets:
   util-gateway-routability-status:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%- import "util-gateway" for Condition, Problem -%}
       {%- import "util-gateway-addresses" for Addresses -%}
+      {%- import "util-gateway-parent-status" -%}
+      {%- import "util-gateway-records" -%}
       {%- import "util-gateway-routability" -%}
       {%- import "util-gateway-service-names" for GatewayService -%}
       {%%
-        // The API server rejects a status with a field that its CRD lacks. Without a schema, the field has no type.
-        var hasField = func(gateway any) bool {
+        // Whether the CRD has the field, since the API server rejects a status with one that it lacks. Without a
+        // schema, the field has no type.
+        var hasField = func(gateway GatewayObject) bool {
           isUsed := len(toSlice(gateway.spec.addresses) | filter(each => not isNil(each.routability))) > 0
           return isUsed or not isNil(resources.gateways.Schema("spec.addresses.routability")["type"])
         }
 
-        var actualRoutability = func(wanted string, service GatewayService, address any) string {
+        var actualRoutability = func(wanted string, service GatewayService, address string) string {
           if wanted == SentinelRoutability {
             return wanted
           } else if toSlice(service.Existing.spec.clusterIPs) contains address {
@@ -23,7 +27,7 @@ templateSnippets:
         }
 
         // Adds the routability of each address and the condition AddressesAssigned to `status`.
-        var ReportRoutability = func(gateway any, services []GatewayService, status map[string]any) {
+        var ReportRoutability = func(gateway GatewayObject, services []GatewayService, status ParentStatus) {
           if not hasField(gateway) or extraContext.gateway.knownFields.address.routability {
             return
           }
@@ -40,19 +44,19 @@ templateSnippets:
               missing = append(missing, strip(sprintf("spec.addresses[%d] %s", position, service.Address)))
             }
           }
-          var problem any
+          var problem Fault
           if missing and len(missing) < len(services) {
             problem = Problem("PartiallyAssigned", "Not assigned: " + join(missing, ", "))
-          } else if missing or not status["addresses"] {
+          } else if missing or not status.addresses {
             problem = Problem("NotAssigned", "No requested address is assigned")
           }
-          status["addresses"] = toSlice(status["addresses"]) |
+          status.addresses = status.addresses |
             map(each => merge(each, map[string]any{"routability": scopes[tostring(each.value)]}))
-          status["conditions"] = append(toSlice(status["conditions"]), Condition(gateway, "AddressesAssigned", problem))
+          status.conditions = append(status.conditions, Condition(gateway, "AddressesAssigned", problem))
         }
 
         // A problem if an entry requests a cluster IP that its Service does not have.
-        var MissingClusterIP = func(gateway any, services []GatewayService) any {
+        var MissingClusterIP = func(gateway GatewayObject, services []GatewayService) Fault {
           for position, service := range services {
             isStatic := service.Address != "" and Routability(gateway, position) == "Cluster"
             if isStatic and toSlice(service.Existing.spec.clusterIPs) not contains service.Address {
