@@ -44,7 +44,7 @@ test("renaming a public snippet or export, an extension point, a setting or an a
 
 test("a released name that the manual does not show may go", () => {
   const renamed = {
-    "annotation-unused-option": "annotation-idle-option",
+    "util-detours": "util-diversions",
     RestrictedSignInStep: "LimitedSignInStep",
     "resolver-users-*": "resolver-clients-*",
     "acl waf_failed ": "acl haptic_waf_failed ",

@@ -56,8 +56,8 @@ test("replacing, rendering or importing an internal name gets one warning with i
 
 test("a released name that is not public is internal too", () => {
   const hook = `{% import "util-annotations" for Once %}{{ Once }}`;
-  assert.deepEqual(warningsWithNewSnippets({ "global-top-500-own": hook, "annotation-leftover": "x" }).toSorted(), [
-    "0 this replaces annotation-leftover, which",
+  assert.deepEqual(warningsWithNewSnippets({ "global-top-500-own": hook, "util-detours": "x" }).toSorted(), [
+    "0 this replaces util-detours, which",
     "1 Once from util-annotations",
   ]);
 });

@@ -4,43 +4,48 @@ templateSnippets:
   util-annotation-challenges:
     template: |
       {%- import "util-acme" for AcmeChallengePath -%}
+      {%- import "util-annotation-records" for Annotations -%}
+      {%- import "util-ingress-records" for IngressPath -%}
       {%%
-        // The context for a challenge. A solver keeps its own address lists, which can only be meant for the authority.
-        var ChallengeContext = func(a any, isSolver bool) map[string]any {
+        // Returns a copy for a challenge. A solver keeps its own address lists, which can only be meant for the CA.
+        var ChallengeContext = func(annotations Annotations, isSolver bool) Annotations {
           kept := map[string]any{}
-          for setting in keys(a.settings) {
-            isOwnList := hasSuffix(setting, "list-source-range") and not a.sources[setting].layer
+          for setting, value := range annotations.settings {
+            isOwnList := hasSuffix(setting, "list-source-range") and not annotations.sources[setting].layer
             if isSolver and isOwnList or setting == "canary" {
-              kept[setting] = a.settings[setting]
+              kept[setting] = value
             }
           }
-          isBroken := toStringSlice(a.reported) | filter(setting => hasSuffix(setting, "list-source-range"))
-          ownLists := toSlice(a.unreadGuards) | filter(each => hasSuffix(each.kind, "list") and not each.source)
-          unread := ownLists | filter(each => isSolver)
-          isClosed := isSolver and a.closed and isBroken
-          return merge(a, map[string]any{"settings": kept, "closed": isClosed, "unreadGuards": unread})
+          hasInvalidList := annotations.reported | filter(setting => hasSuffix(setting, "list-source-range"))
+          isClosed := isSolver and annotations.closed and hasInvalidList
+          unread := toSlice(annotations.unreadGuards)
+          unread = unread | filter(guard => isSolver and hasSuffix(guard.kind, "list") and not guard.source)
+          return merge(annotations, Annotations{settings: kept, closed: isClosed, unreadGuards: unread})
         }
 
         // An Ingress path for the whole folder of challenges keeps its annotations, but needs no credentials.
-        var ServesOnlyChallenges = func(path any, s any) bool {
+        var ServesOnlyChallenges = func(path IngressPath, s any) bool {
           text := tostring(path.path)
           isLiteral := hasPrefix(text, AcmeChallengePath) and regex_search(text, `^[-./\w]+$`)
           rewrites := keys(s) | filter(setting => s[setting] and regex_search(setting, `rewrite|snippet`))
-          return isLiteral and not rewrites and not (s["path-type"] == "regex" and path.pathType != "Prefix")
+          isExpression := s["path-type"] == "regex" and path.pathType != "Prefix"
+          return isLiteral and not rewrites and not isExpression
         }
       %%}
 
+  # Reduces options.annotations to those that apply to a challenge.
   # Inherits: ingress, options
   ingress-challenge-500-annotations:
     template: |
       {%- import "util-acme" for IsSolverIngress -%}
       {%- import "util-annotation-challenges" for ChallengeContext -%}
+      {%- import "util-ingress-records" for IngressOptions -%}
       {%%-
-        options["annotations"] = nil
+        options.annotations = nil
         if options.ownAnnotations {
-          a := ChallengeContext(options.ownAnnotations, IsSolverIngress(ingress))
-          if a.settings or a.closed or a.unreadGuards {
-            options["annotations"] = a
+          annotations := ChallengeContext(options.ownAnnotations, IsSolverIngress(ingress))
+          if annotations.settings or annotations.closed or annotations.unreadGuards {
+            options.annotations = annotations
           }
         }
       -%%}

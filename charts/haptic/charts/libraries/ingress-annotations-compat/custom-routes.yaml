@@ -6,12 +6,14 @@ templateSnippets:
       {%- import "ingress-backend" for BackendOptions -%}
       {%- import "ingress-publish-route" for PublishRoute -%}
       {%- import "util-annotation-entries" for DefaultEntry -%}
+      {%- import "util-annotation-records" for Annotations, Origin -%}
       {%- import "util-annotation-values" for ParseValue -%}
       {%- import "util-annotations" for Report -%}
-      {%- import "util-ingress-records" for IngressOptions -%}
+      {%- import "util-ingress-records" -%}
       {%- import "util-names" for AgeRank, IsHostname -%}
       {%- import "util-permitted-backend" for UsePermittedService -%}
       {%- import "util-read-annotations" for ReadLayers -%}
+      {%- import "util-rejected-aliases" for PublishRejectedAliases -%}
       {%- import "util-route-layers" for HostLayer -%}
       {%- import "util-route-owner" for OwnerID -%}
       {%- import "util-route-records" for RouteView -%}
@@ -39,35 +41,39 @@ templateSnippets:
           return ""
         }
 
-        // Returns the context `a`, and gives `ingress` its annotations.
+        // Gives `ingress` the valid settings as annotations, and reads them.
         // Address lists, passwords and limits belong to `owner`, not to the whole object.
-        var readSettings = func(ingress any, custom CustomRoute, owner string) map[string]any {
-          annotations, problems := map[string]string{}, map[string]string{}
+        var readSettings = func(ingress IngressObject, custom CustomRoute, owner string) Annotations {
+          values, problems := map[string]string{}, map[string]string{}
           for name, text := range custom.Settings {
             if problem := checkSetting(name, strip(text)); problem != "" {
               problems[name] = problem
             } else {
-              annotations["haproxy-haptic.org/" + name] = text
+              values["haproxy-haptic.org/" + name] = text
             }
           }
-          ingress["metadata"] = merge(ingress.metadata, map[string]any{"annotations": annotations})
-          a := ReadLayers(split(owner, "/")[0], ingress, HostLayer(ingress.metadata.namespace, custom.Host))
-          a["limitScope"] = owner
+          ingress.metadata = merge(ingress.metadata, map[string]any{"annotations": values})
+          kind := split(owner, "/")[0]
+          annotations := ReadLayers(kind, ingress, HostLayer(ingress.metadata.namespace, custom.Host))
+          annotations.limitScope = owner
           shared.Publish("custom-routes/" + OwnerID(ingress.kind, ingress), owner, owner)
           for name, problem := range problems {
             // Any of them may have been meant as a guard.
-            origin := map[string]any{"key": toJSON(abbreviate(name, 100)), "security": true}
-            Report(a, origin, "InvalidSetting", problem, false)
+            origin := Origin{key: toJSON(abbreviate(name, 100)), security: true}
+            Report(annotations, origin, "InvalidSetting", problem, false)
           }
-          return a
+          return annotations
         }
 
-        var useBackend = func(ingress any, custom CustomRoute, options map[string]any, path any, id string) string {
+        // Returns the name of the backend for the route `id`.
+        var useBackend = func(
+          ingress IngressObject, custom CustomRoute, options IngressOptions, path IngressPath, id string,
+        ) string {
           serverOpts := BackendOptions(ingress, options, path)
           if serverOpts.owner {
-            serverOpts["owner"] = id
+            serverOpts.owner = id
           }
-          options["serverOpts"] = serverOpts
+          options.serverOpts = serverOpts
           backend := UsePermittedService(ingress, ingress.metadata.namespace, custom.Service, custom.Port, serverOpts)
           if backend.Reason != "" {
             recordEvent(ingress, backend.Reason, backend.Message + ". Its paths return 503.", "error")
@@ -75,6 +81,23 @@ templateSnippets:
           return backend.Name
         }
 
+        var toIngressPath = func(custom CustomRoute) IngressPath {
+          port := IngressPort{name: custom.Port}
+          if isdigit(custom.Port) {
+            port = IngressPort{number: toint(custom.Port)}
+          }
+          backend := IngressBackend{service: IngressService{name: custom.Service, port: port}}
+          path := IngressPath{path: "/", pathType: "Prefix", backend: backend}
+          if custom.Path != "" {
+            path.path = custom.Path
+          }
+          if custom.IsExact {
+            path.pathType = "Exact"
+          }
+          return path
+        }
+
+        // Runs the hooks of an Ingress's path for the route, and publishes it.
         var PublishCustomRoute = func(object any, custom CustomRoute) {
           if not object.metadata.namespace {
             fail("PublishCustomRoute needs an object in a namespace, where it finds the Service and Secrets.")
@@ -84,35 +107,27 @@ templateSnippets:
             recordEvent(object, "InvalidHost", problem + " Use a lower-case DNS name.")
             return
           }
-          match, pathType, port := "prefix", "Prefix", map[string]any{"name": custom.Port}
-          if custom.IsExact {
-            match, pathType = "exact", "Exact"
-          }
-          if isdigit(custom.Port) {
-            port = map[string]any{"number": toint(custom.Port)}
-          }
-          backend := map[string]any{"service": map[string]any{"name": custom.Service, "port": port}}
-          var path any = map[string]any{"path": "/", "pathType": pathType, "backend": backend}
-          if custom.Path != "" {
-            path["path"] = custom.Path
-          }
-          rule := map[string]any{"host": custom.Host, "http": map[string]any{"paths": []any{path}}}
-          var ingress any = merge(object, map[string]any{"spec": map[string]any{"rules": []any{rule}}})
+          path := toIngressPath(custom)
+          match := toLower(path.pathType)
+          rule := IngressRule{host: custom.Host, http: IngressPaths{paths: []any{path}}}
+          var ingress any = merge(object, IngressObject{spec: IngressSpec{rules: []any{rule}}})
           rank, suffix := AgeRank(object), sha256(join_key(" ", custom.Host, path.path, match))[:8]
           route := RouteView{
             id: OwnerID(object.kind, object) + "/" + suffix, host: custom.Host, path: path.path, match: match,
             backend: "service_unavailable", flags: []string{},
           }
           if extraContext.sslRedirect.enabled {
-            route["flags"] = []string{"https-redirect"}
+            route.flags = []string{"https-redirect"}
           }
-          a := readSettings(ingress, custom, OwnerID(object.kind + "-" + suffix, object))
-          options := IngressOptions{annotations: a, ownAnnotations: a, hostHasTLS: true}
+          annotations := readSettings(ingress, custom, OwnerID(object.kind + "-" + suffix, object))
+          options := IngressOptions{annotations: annotations, ownAnnotations: annotations, hostHasTLS: true}
           if renderSubject.rejected {
-            _ = render "ingress-claim-900-rejected-aliases" inherit_context
+            if annotations.settings {
+              PublishRejectedAliases(ingress, annotations.settings, route, rank)
+            }
           } else {
-            route["backend"] = useBackend(ingress, custom, options, path, route.id)
-            route["serviceBackend"] = route.backend
+            route.backend = useBackend(ingress, custom, options, path, route.id)
+            route.serviceBackend = route.backend
             _ = render_glob "ingress-route-*" inherit_context
             _ = render_glob "ingress-finish-*" inherit_context
           }
@@ -122,6 +137,7 @@ templateSnippets:
         }
       %%}
 
+  # Lists the passwords of the custom routes, for each resource whose snippet publishes routes.
   features-515-custom-route-lists:
     incremental:
       bindingsTemplate: |

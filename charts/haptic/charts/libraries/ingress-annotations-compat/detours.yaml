@@ -4,92 +4,115 @@ templateSnippets:
   util-detours:
     template: |
       {%- import "ingress-backend" for BackendOptions -%}
+      {%- import "util-annotation-records" for Annotations -%}
       {%- import "util-backend-annotations" for ApplyBackendAnnotations, BackendTarget -%}
+      {%- import "util-ingress-records" -%}
       {%- import "util-permitted-backend" for UsePermittedService -%}
+      {%- import "util-route-records" for BackendSpec -%}
       {%- import "util-service-summaries" for ServiceForHooks -%}
       {%%
-        // Context is the route's `a`. Options and Path are those of an Ingress, and nil for other kinds.
+        // Where a detour starts. Options and Path are those of an Ingress, and nil for other kinds.
         type Detour struct {
-          Context, Options map[string]any
-          Path any
+          Context Annotations
+          Options IngressOptions
+          Path IngressPath
+        }
+
+        // Runs the backend hooks as if the route's path led to the Service. `reference` is a port's name or number.
+        var detourOptions = func(
+          from Detour, options IngressOptions, namespace string, serviceName string, reference string,
+        ) BackendSpec {
+          var object any = from.Context.object
+          port := IngressPort{number: 0, name: reference}
+          if isdigit(reference) {
+            port = IngressPort{number: toint(reference), name: ""}
+          }
+          if from.Path {
+            backend := IngressBackend{service: IngressService{name: serviceName, port: port}}
+            path := IngressPath{path: tostring(from.Path.path), pathType: from.Path.pathType, backend: backend}
+            return BackendOptions(object, options, path)
+          }
+          service := ServiceForHooks(namespace, serviceName, reference)
+          target := BackendTarget{Service: service, Name: serviceName, Port: port.number, PortName: port.name}
+          serverOpts := BackendSpec{settings: map[string]any{}}
+          ApplyBackendAnnotations(object, options, from.Path, target, serverOpts)
+          return serverOpts
+        }
+
+        var hasUserBackendHooks = func() bool {
+          bundled := []string{"backend-directives-500-annotations", "backend-directives-501-service-routes"}
+          added := glob_match(templateSnippets, "backend-directives-*") | reject(each => bundled contains each)
+          return len(added) > 0
         }
 
         // Returns the name of the backend for a port of the Service.
-        var UseDetour = func(from Detour, namespace string, svcName string, reference string) string {
-          ingress, cache := from.Context.object, fallback(from.Context.cache, map[string]any{})
-          key := "detour " + namespace + "/" + svcName + ":" + reference
+        var UseDetour = func(from Detour, namespace string, serviceName string, reference string) string {
+          object, cache := from.Context.object, fallback(from.Context.cache, map[string]any{})
+          key := "detour " + namespace + "/" + serviceName + ":" + reference
           if cache[key] {
             return cache[key]
           }
-          options := merge(from.Options, map[string]any{"annotations": from.Context, "isDetour": true})
-          port, portName := 0, reference
-          if isdigit(reference) {
-            port, portName = toint(reference), ""
-          }
-          path, serverOpts := from.Path, map[string]any{"settings": map[string]any{}}
-          if path {
-            target := map[string]any{"name": svcName, "port": map[string]any{"number": port, "name": portName}}
-            backend := map[string]any{"service": target}
-            path = map[string]any{"path": tostring(path.path), "pathType": path.pathType, "backend": backend}
-            serverOpts = BackendOptions(ingress, options, path)
-          } else {
-            service := ServiceForHooks(namespace, svcName, reference)
-            target := BackendTarget{Service: service, Name: svcName, Port: port, PortName: portName}
-            ApplyBackendAnnotations(ingress, options, path, target, serverOpts)
-          }
+          var options IngressOptions = merge(from.Options, IngressOptions{annotations: from.Context, isDetour: true})
+          serverOpts := detourOptions(from, options, namespace, serviceName, reference)
           if options.backendClosed {
             return "service_unavailable"
           }
-          backend := UsePermittedService(ingress, namespace, svcName, reference, serverOpts)
+          backend := UsePermittedService(object, namespace, serviceName, reference, serverOpts)
           if backend.Reason == "RefNotPermitted" {
-            recordEvent(ingress, backend.Reason, backend.Message + ". Its paths return 503.")
+            recordEvent(object, backend.Reason, backend.Message + ". Its paths return 503.")
           }
-          name := backend.Name
           // Only a user's hook can tell the paths of an object apart. Otherwise they share the work.
           if isNil(cache["has-backend-hooks"]) {
-            bundled := []string{"backend-directives-500-annotations", "backend-directives-501-service-routes"}
-            added := glob_match(templateSnippets, "backend-directives-*") | reject(each => bundled contains each)
-            cache["has-backend-hooks"] = len(added) > 0
+            cache["has-backend-hooks"] = hasUserBackendHooks()
           }
           if not options.hasDetourSettings and not cache["has-backend-hooks"] {
-            cache[key] = name
+            cache[key] = backend.Name
           }
-          return name
+          return backend.Name
         }
       %%}
 
-  # Inherits: a, options, s
-  annotation-detour-settings:
+  util-detour-settings:
     template: |
+      {%- import "util-annotation-records" for Annotations -%}
       {%- import "util-backend-guards" for Guards -%}
       {%- import "util-route-features" for UserSettings -%}
-      {%%-
-        kept := keys(UserSettings(a))
-        if Guards(tostring(s["config-backend"])) {
-          kept = append(kept, "config-backend")
+      {%%
+        // Removes all settings but the user's own and a snippet with a guard. Returns whether any are left.
+        var KeepDetourSettings = func(annotations Annotations) bool {
+          s := annotations.settings
+          kept := keys(UserSettings(annotations))
+          if Guards(tostring(s["config-backend"])) {
+            kept = append(kept, "config-backend")
+          }
+          for setting in keys(s) | reject(name => kept contains name) {
+            delete(s, setting)
+          }
+          return len(s) > 0
         }
-        for setting in keys(s) | reject(name => kept contains name) {
-          delete(s, setting)
-        }
-        options["hasDetourSettings"] = len(s) > 0
-      -%%}
+      %%}
 
-  # The backend that a hook has chosen may be a guard, such as an authenticating proxy.
+  # Cancels the detour if a hook has chosen another backend, which may be a guard such as an authenticating proxy.
   # Inherits: ingress, route
   ingress-finish-100-detours:
     template: |
+      {%- import "util-cancel-detour" for CancelDetour -%}
       {%%-
         if route.detour and route.backend != route.serviceBackend and not route.closed {
-          _ = render "annotation-cancel-detour" inherit_context
+          CancelDetour(ingress, route)
         }
       -%%}
 
-  # Inherits: ingress, route
-  annotation-cancel-detour:
+  util-cancel-detour:
     template: |
+      {%- import "util-object-records" for KubeObject -%}
       {%- import "util-route-filters" for Filter -%}
-      {%%-
-        route["policy"] = tostring(route.policy) + Filter("backend", route.backend)
-        problem := "A snippet has replaced the backend of a path, so its " + route.detour + " gets no requests."
-        recordEvent(ingress, "UnsupportedAnnotation", problem + " Remove it, or ask the operator.")
-      -%%}
+      {%- import "util-route-records" for RouteView -%}
+      {%%
+        // Appends a step that selects the route's own backend again.
+        var CancelDetour = func(ingress KubeObject, route RouteView) {
+          route.policy += Filter("backend", route.backend)
+          problem := "A snippet has replaced the backend of a path, so its " + route.detour + " gets no requests."
+          recordEvent(ingress, "UnsupportedAnnotation", problem + " Remove it, or ask the operator.")
+        }
+      %%}

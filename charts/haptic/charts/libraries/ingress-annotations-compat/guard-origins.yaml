@@ -3,6 +3,7 @@ templateSnippets:
   # Inherits: a, s
   annotation-policy-980-guard-origins:
     template: |
+      {%- import "util-annotation-records" for Annotations -%}
       {%- import "util-guard-origins" for AnnotationGuards, FromRoute, GuardOrigins, InheritedLists -%}
       {%%-
         for name in keys(s) {
@@ -12,15 +13,19 @@ templateSnippets:
             continue
           }
           layer := tostring(a.sources[name].layer)
-          isFromGateway := hasPrefix(layer, "Gateway ")
-          if hasPrefix(layer, "HAProxyRoutePolicy ") {
+          switch {
+          case hasPrefix(layer, "HAProxyRoutePolicy "):
+            // The setting counts as attached where its policy is, unless the route has a guard of its own.
             if origin := GuardOrigins[layer + "!"]; origin and GuardOrigins[AnnotationGuards] != FromRoute {
               GuardOrigins[AnnotationGuards] = origin
             }
-          } else if not isFromGateway and layer != "extraContext.routeDefaults" {
+          case hasPrefix(layer, "Gateway "):
+            // Each route has its own copy of the Gateway's address list, so the copies get a common name.
+            if listID := tostring(a.cache[name]); isList and listID and not InheritedLists[listID] {
+              InheritedLists[listID] = layer + toJSON(s[name])
+            }
+          case layer != "extraContext.routeDefaults":
             GuardOrigins[AnnotationGuards] = FromRoute
-          } else if id := tostring(a.cache[name]); isFromGateway and isList and id and not InheritedLists[id] {
-            InheritedLists[id] = layer + toJSON(s[name])
           }
         }
       -%%}

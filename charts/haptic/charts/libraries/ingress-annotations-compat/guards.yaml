@@ -4,14 +4,23 @@
 #   route-guard-limit-*    limits; they run before authentication, unless they count by consumer
 #   route-guard-auth-*     ways to authenticate, of which all or one must pass
 templateSnippets:
+  util-waf-records:
+    template: |
+      {%%
+        // A WAF policy that a route asks for. `source` names its HAProxyRoutePolicy, and is absent for annotations.
+        type WAFChoice record { name, source string; detects bool }
+      %%}
+
   util-route-guards:
     template: |
+      {%- import "util-annotation-records" for Annotations -%}
       {%- import "util-route-filters" for StepsAdvice, StepsPattern -%}
+      {%- import "util-waf-records" for WAFChoice -%}
       {%%
         type Guard struct {
           Settings map[string]any
-          // For the helpers that report problems and read Secrets. context.yaml describes it.
-          Context map[string]any
+          // For the helpers that report problems and read Secrets.
+          Context Annotations
           // The namespace whose budgets the guards use, and the AgeRank of the route's object.
           Namespace, Rank string
           // NAMESPACE/NAME of a policy, whose routes share its limits.
@@ -22,6 +31,7 @@ templateSnippets:
           HasConsumer bool
         }
 
+        // Each of these three returns the steps of its stage.
         var RequestGuards = func(guard Guard) string {
           s := guard.Settings
           return join_tokens(render_glob "route-guard-request-*" inherit_context, StepsPattern, StepsAdvice)
@@ -53,7 +63,7 @@ templateSnippets:
           HasDeadline bool
           // The ids of the policies that guard the whole Gateway or listener.
           Inherited []string
-          WAFs []any
+          WAFs []WAFChoice
           // They replace those of annotations.
           Settings, Sources map[string]any
         }
@@ -61,11 +71,12 @@ templateSnippets:
 
   util-route-authorization:
     template: |
+      {%- import "util-annotation-records" for Annotations -%}
       {%- import "util-annotations" for Networks -%}
       {%- import "util-route-access" for AllowStep, AuthorizeStep -%}
       {%%
         // Combines the checks with the allow list. The steps are contiguous, so no hook's check joins them.
-        var Authorize = func(context map[string]any, s map[string]any, checks string) string {
+        var Authorize = func(context Annotations, s map[string]any, checks string) string {
           if s["allowlist-source-range"] {
             checks = AllowStep(Networks(context, "allowlist-source-range")) + checks
           }

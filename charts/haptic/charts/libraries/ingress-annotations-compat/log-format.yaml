@@ -1,73 +1,91 @@
-# The HAProxy controllers read header values as log formats. An entry's `expressions` matches such a value, whose
-# fetches become variables. Its header then has a third member, true.
+# The HAProxy controllers read header values as log formats, such as "%[src]". This translates their sample fetches to
+# variables, such as "${remote_addr}". An entry's `expressions` matches the values that its dialect reads this way.
 templateSnippets:
   # Inherits: a, s
   annotation-dialect-400-log-format:
     template: |
+      {%- import "util-annotation-records" for Annotations -%}
+      {%- import "util-log-format-headers" for TranslateLogFormats -%}
       {%%-
         names := []string{"request-set-header", "request-add-header", "response-set-header", "response-add-header"}
         for setting in names {
           if s[setting] and a.sources[setting].expressions and a.sources[setting].text contains "%" {
-            _ = render "annotation-log-format" inherit_context
+            TranslateLogFormats(a, setting)
           }
         }
       -%%}
 
-  # Inherits: a, s, setting
-  annotation-log-format:
+  util-log-format-headers:
     template: |
+      {%- import "util-annotation-records" for Annotations -%}
       {%- import "util-annotations" for Invalid -%}
-      {%%-
-        variables := map[string]string{
+      {%%
+        var variables = map[string]string{
           "%[src]": "remote_addr", "%ci": "remote_addr", "%[dst_port]": "server_port", "%fp": "server_port",
           "%[unique-id]": "request_id", "%ID": "request_id", "%[ssl_fc,iif(https,http)]": "scheme",
           "%[method]": "request_method", "%HM": "request_method", "%[path]": "uri", "%[pathq]": "request_uri",
           "%[query]": "args", "%[namespace]": "namespace", "%[service]": "service_name",
         }
 
-        // Returns "" for any other fetch.
-        variableOf := func(fetch string) string {
+        // The variable that has the value of a sample fetch, or "".
+        var variableOf = func(fetch string, isForResponse bool) string {
           call := regexp(`^%\[(?:req\.)?(f?hdr|cook|url_param|urlp)\(([-\w]+)\)\]$`).FindSubmatch(fetch)
-          switch {
-          case not call or hasPrefix(setting, "response"):
+          if not call or isForResponse {
             return variables[fetch]
-          // The variable has the whole line, of which a client can write all but the last address.
-          case call[1] == "hdr" and toLower(call[2]) == "x-forwarded-for":
-            return ""
-          case hasSuffix(call[1], "hdr") and call[2] not contains "_":
-            return "http_" + replace(toLower(call[2]), "-", "_")
-          case hasSuffix(call[1], "hdr") or call[2] contains "-":
-            return ""
-          case call[1] == "cook":
-            return "cookie_" + call[2]
           }
-          return "arg_" + call[2]
+          function, name := call[1], call[2]
+          switch {
+          // The variable has the whole line, of which a client can write all but the last address.
+          case function == "hdr" and toLower(name) == "x-forwarded-for":
+            return ""
+          case hasSuffix(function, "hdr") and name not contains "_":
+            return "http_" + replace(toLower(name), "-", "_")
+          case hasSuffix(function, "hdr") or name contains "-":
+            return ""
+          case function == "cook":
+            return "cookie_" + name
+          }
+          return "arg_" + name
         }
 
-        headers, problem := []any{}, ""
-        for _, header := range s[setting] {
-          if len(header) > 2 or not regex_search(header[1], a.sources[setting].expressions) {
-            headers = append(headers, header)
-            continue
-          }
-          if regex_search(header[1], `\$[{\w]`) {
-            problem = "the value of " + header[0] + " has both an expression and a $. Remove one"
-          }
+        // Returns the text with variables, and the problem with its last unsupported fetch.
+        var translate = func(format string, isForResponse bool) (string, string) {
+          problem := ""
           fetches := regexp(`%(%|(\{[^}]*\})?(\[[^\]]*\]?|[A-Za-z]*))`)
-          template := fetches.ReplaceAllFunc(header[1], func(fetch string) string {
+          text := fetches.ReplaceAllFunc(format, func(fetch string) string {
             if fetch == "%%" or fetch == "%" {
               return "%"
             }
-            if variableOf(fetch) == "" {
+            variable := variableOf(fetch, isForResponse)
+            if variable == "" {
               problem = "the expression " + toJSON(abbreviate(fetch, 60)) + " is not supported. Use literal text, or " +
                 "a fetch such as %[src] or %[req.fhdr(NAME)]"
             }
-            return "${" + variableOf(fetch) + "}"
+            return "${" + variable + "}"
           })
-          headers = append(headers, []any{header[0], template, true})
+          return text, problem
         }
-        s[setting] = headers
-        if problem != "" {
-          Invalid(a, setting, problem)
+
+        // Each header of the setting is a name and a value. A translated one gets a third member, true.
+        var TranslateLogFormats = func(annotations Annotations, setting string) {
+          s, headers, problem := annotations.settings, []any{}, ""
+          for _, header := range s[setting] {
+            name, value, isTranslated := header[0], header[1], len(header) > 2
+            if isTranslated or not regex_search(value, annotations.sources[setting].expressions) {
+              headers = append(headers, header)
+              continue
+            }
+            text, fetchProblem := translate(value, hasPrefix(setting, "response"))
+            if fetchProblem != "" {
+              problem = fetchProblem
+            } else if regex_search(value, `\$[{\w]`) {
+              problem = "the value of " + name + " has both an expression and a $. Remove one"
+            }
+            headers = append(headers, []any{name, text, true})
+          }
+          s[setting] = headers
+          if problem != "" {
+            Invalid(annotations, setting, problem)
+          }
         }
-      -%%}
+      %%}

@@ -1,3 +1,5 @@
+# Reads an object's annotations into settings. They come in layers: the object's own, then the defaults of its host or
+# Gateway, then those of the cluster. The first layer that has a setting decides it.
 templateSnippets:
   util-read-annotations:
     template: |
@@ -7,29 +9,30 @@ templateSnippets:
       {%- import "util-annotation-records" for Annotations, Origin -%}
       {%- import "util-annotation-values" for ParseValue -%}
       {%- import "util-annotations" for Derive, Invalid, Report -%}
+      {%- import "util-find-unread-guards" for NoteUnreadGuard -%}
+      {%- import "util-object-records" for KubeObject -%}
       {%- import "util-route-features" for FeatureOf, IsInherited -%}
       {%- import "util-route-layers" for ClusterLayer, Layer -%}
       {%- import "util-service-summaries" for ServiceForHooks -%}
-      {%- import "util-find-unread-guards" for NoteUnreadGuard -%}
       {%%
         // Returns the reference as NAMESPACE/NAME, and the option that it needs.
-        var resolveReference = func(entry map[string]any, value string) (string, string) {
-          own := tostring(entry.namespace) + "/"
+        var resolveReference = func(entry Origin, value string) (string, string) {
+          ownNamespace := entry.namespace + "/"
           value = trimPrefix(value, "secret://")
           if value not contains "/" {
-            return own + value, ""
+            return ownNamespace + value, ""
           }
-          if hasPrefix(value, own) or entry.layer == "extraContext.routeDefaults" {
+          if hasPrefix(value, ownNamespace) or entry.layer == "extraContext.routeDefaults" {
             return value, ""
           }
           return value, "allowCrossNamespaceSecrets"
         }
 
         // Keeps the valid items of a list. Returns nil for any other value.
-        var skipInvalid = func(a map[string]any, entry map[string]any, text string, expected string) any {
+        var skipInvalid = func(annotations Annotations, entry Origin, text string, expected string) any {
           report := func(subject string) {
             problem := subject + " is invalid. Use " + expected
-            Report(a, merge(entry, map[string]any{"security": false}), "AnnotationValueSkipped", problem, true)
+            Report(annotations, merge(entry, Origin{security: false}), "AnnotationValueSkipped", problem, true)
           }
           separator := extraContext.annotationTypes[tostring(entry["type"])].separator
           if not separator {
@@ -48,22 +51,21 @@ templateSnippets:
           return valid
         }
 
-        var readValue = func(a map[string]any, entry map[string]any, text string) {
-          setting := tostring(entry.setting)
-          other := a.sources[setting]
-          if other and (entry.yields or other.layer != entry.layer) {
-            return
-          }
-          // An annotation-expand-* snippet replaces entry.text, or sets entry.problem.
+        // An annotation-expand-* snippet replaces entry.text, or sets entry.problem. The names are those of the manual.
+        var runExpandHooks = func(a Annotations, entry Origin, setting string, text string) {
+          _ = render_glob "annotation-expand-*" inherit_context
+        }
+
+        // Returns the annotation's value, or false after reporting why it has none.
+        var parseEntry = func(annotations Annotations, entry Origin) (any, bool) {
           if entry.expands {
-            a, entry := Annotations(a), Origin(entry)
-            _ = render_glob "annotation-expand-*" inherit_context
+            runExpandHooks(annotations, entry, entry.setting, entry.text)
             if entry.problem {
-              Report(a, entry, "InvalidAnnotationValue", entry.problem, false)
-              return
+              Report(annotations, entry, "InvalidAnnotationValue", entry.problem, false)
+              return nil, false
             }
-            text = entry.text
           }
+          text := tostring(entry.text)
           for from, to := range entry.replace {
             text = replace(text, from, to)
           }
@@ -71,13 +73,26 @@ templateSnippets:
           if entry.reject and regex_search(text, entry.reject) {
             expected = "literal text, without patterns or expressions"
           }
-          if expected != "" and entry.lenient {
-            value = skipInvalid(a, entry, text, expected)
-            if isNil(value) {
-              return
-            }
-          } else if expected != "" {
-            Report(a, entry, "InvalidAnnotationValue", "the value is invalid. Use " + expected, false)
+          if expected == "" {
+            return value, true
+          }
+          if entry.lenient {
+            value = skipInvalid(annotations, entry, text, expected)
+            return value, not isNil(value)
+          }
+          Report(annotations, entry, "InvalidAnnotationValue", "the value is invalid. Use " + expected, false)
+          return nil, false
+        }
+
+        // Stores the value as its setting, unless another annotation has given that setting already.
+        var readValue = func(annotations Annotations, entry Origin) {
+          setting := tostring(entry.setting)
+          earlier := annotations.sources[setting]
+          if earlier and (entry.yields or isNil(earlier.layer) or earlier.layer != entry.layer) {
+            return
+          }
+          value, isValid := parseEntry(annotations, entry)
+          if not isValid {
             return
           }
           optIn := ""
@@ -87,46 +102,49 @@ templateSnippets:
             value, optIn = resolveReference(entry, value)
           }
           if optIn != "" and extraContext.annotations[optIn] != true {
-            Report(a, entry, "AnnotationNotAllowed", "the value needs extraContext.annotations." + optIn, false)
-          } else if isNil(other) {
-            a.settings[setting] = value
-            a.sources[setting] = entry
-          } else if toJSON(value) != toJSON(a.settings[setting]) {
-            problem := "it contradicts " + other.key + ". Remove one of the two"
-            Report(a, entry, "AnnotationFamilyConflict", problem, false)
+            problem := "the value needs extraContext.annotations." + optIn
+            Report(annotations, entry, "AnnotationNotAllowed", problem, false)
+          } else if isNil(earlier) {
+            annotations.settings[setting] = value
+            annotations.sources[setting] = entry
+          } else if toJSON(value) != toJSON(annotations.settings[setting]) {
+            problem := "it contradicts " + earlier.key + ". Remove one of the two"
+            Report(annotations, entry, "AnnotationFamilyConflict", problem, false)
           }
         }
 
-        var read = func(a map[string]any, entry map[string]any, text string) {
-          switch tostring(entry.status) {
+        // Reads a supported annotation, and reports any other.
+        var readEntry = func(annotations Annotations, entry Origin) {
+          switch entry.status {
           case "disabled":
             // An unread guard gets its Event once the route's other guards are known.
-            hasGuard := toSlice(a.unreadGuards) | filter(guard => guard.library == entry.library)
+            hasGuard := toSlice(annotations.unreadGuards) | filter(guard => guard.library == entry.library)
             if not hasGuard and not entry.isOnlyGuard {
-              Report(a, entry, "AnnotationLibraryDisabled", "this prefix needs the library " + entry.library, true)
+              problem := "this prefix needs the library " + entry.library
+              Report(annotations, entry, "AnnotationLibraryDisabled", problem, true)
             }
           case "unknown":
             problem := "the library " + entry.library + " has no such annotation. Check its spelling"
             if entry.suggestion {
               problem += " against " + toJSON(entry.suggestion)
             }
-            Report(a, entry, "UnknownAnnotation", problem, not entry.security)
+            Report(annotations, entry, "UnknownAnnotation", problem, not entry.security)
           case "unsupported":
-            if text != "" and toStringSlice(entry.accepts) not contains toLower(text) {
+            if entry.text != "" and toStringSlice(entry.accepts) not contains toLower(entry.text) {
               problem := "the annotation is not supported. " + trimSuffix(entry.note, ".")
-              Report(a, entry, "UnsupportedAnnotation", problem, not entry.security)
+              Report(annotations, entry, "UnsupportedAnnotation", problem, not entry.security)
             }
           default:
             // Charts often render an unset value as "". An empty access rule is more likely a mistake.
-            if text != "" or entry.security and not entry.optional {
-              readValue(a, entry, text)
+            if entry.text != "" or entry.security and not entry.optional {
+              readValue(annotations, entry)
             }
           }
         }
 
         // Whether skip-host-login covers an entry. Only a layer from an Ingress is sure to belong to the same team.
-        var isSkippedLogin = func(a map[string]any, entry map[string]any) bool {
-          if not a.settings["skip-host-login"] or not hasPrefix(tostring(entry.layer), "Ingress ") {
+        var isSkippedLogin = func(annotations Annotations, entry Origin) bool {
+          if not annotations.settings["skip-host-login"] or not hasPrefix(entry.layer, "Ingress ") {
             return false
           }
           // Without a login there is no consumer to count.
@@ -135,136 +153,138 @@ templateSnippets:
           return countsConsumers or FeatureOf(entry).authenticates == true and not waivesLogin
         }
 
-        // The object's own layer has no source.
-        var readLayer = func(a map[string]any, layer Layer) {
-          entries, readAs := []map[string]any{}, map[string]string{}
-          if layer.Source == "" {
-            keyContext := KeyContext{annotations: a, values: layer.Values, readAs: readAs}
+        // The entry for a key of the layer, or nil if the key is ignored or belongs to no library.
+        var findEntry = func(key string, layer Layer, readAs map[string]string) Origin {
+          standardKey, isMapped := readAs[key]
+          if layer.Source == "extraContext.routeDefaults" {
+            return DefaultEntry(key)
+          } else if toSlice(extraContext.annotations.ignore) contains key or isMapped and standardKey == "" {
+            return nil
+          } else if isMapped and standardKey != key {
+            return merge(AnnotationEntry(standardKey, layer.Values), Origin{key: key})
+          }
+          return AnnotationEntry(key, layer.Values)
+        }
+
+        // The entries of a layer in the order in which they are read: those that yield to others come last.
+        var listEntries = func(annotations Annotations, layer Layer) []Origin {
+          entries, readAs := []Origin{}, map[string]string{}
+          isOwnLayer := layer.Source == ""
+          if isOwnLayer {
+            keyContext := KeyContext{annotations: annotations, values: layer.Values, readAs: readAs}
             _ = render_glob "annotation-read-as-*" inherit_context
           }
           for key, text := range layer.Values {
-            var entry map[string]any
-            standard, isMapped := readAs[key]
-            if layer.Source == "extraContext.routeDefaults" {
-              entry = DefaultEntry(key)
-            } else if toSlice(extraContext.annotations.ignore) contains key or isMapped and standard == "" {
-              continue
-            } else if isMapped and standard != key {
-              entry = merge(AnnotationEntry(standard, layer.Values), map[string]any{"key": key})
-            } else {
-              entry = AnnotationEntry(key, layer.Values)
-            }
+            entry := findEntry(key, layer, readAs)
             // Only the claims of a rejected object are needed, and a large value may be why it was rejected.
             isSkipped := renderSubject.rejected and len(text) > 4096 and entry.setting != "host-alias"
-            if entry and not isSkipped and (layer.Source == "" or IsInherited(entry)) {
-              entry["text"] = StandardBoolean(entry, strip(text))
-              entry["layer"], entry["namespace"] = layer.Source, layer.Namespace
-              entries = append(entries, entry)
-              if entry.status == "disabled" {
-                NoteUnreadGuard(a, key, entry.library, layer.Source, layer.Values)
-              }
+            if not entry or isSkipped or not (isOwnLayer or IsInherited(entry)) {
+              continue
+            }
+            entry.text = StandardBoolean(entry, strip(text))
+            entry.layer, entry.namespace = layer.Source, layer.Namespace
+            entries = append(entries, entry)
+            if entry.status == "disabled" {
+              NoteUnreadGuard(annotations, key, entry.library, layer.Source, layer.Values)
             }
           }
           yielding := entries | filter(each => each.yields == true)
-          for entry in append(entries | reject(each => each.yields == true), yielding...) {
-            if isSkippedLogin(a, entry) {
-              empty := map[string]any{"object": a.object, "settings": map[string]any{}, "sources": map[string]any{}}
-              a["skippedLogin"] = fallback(a.skippedLogin, empty)
-              read(a.skippedLogin, entry, entry.text)
-            } else if entry.service or not a.isService {
-              read(a, entry, entry.text)
+          return append(entries | reject(each => each.yields == true), yielding...)
+        }
+
+        var readLayer = func(annotations Annotations, layer Layer) {
+          for entry in listEntries(annotations, layer) {
+            if isSkippedLogin(annotations, entry) {
+              empty := Annotations{object: annotations.object, settings: map[string]any{}, sources: map[string]Origin{}}
+              annotations.skippedLogin = fallback(annotations.skippedLogin, empty)
+              readEntry(annotations.skippedLogin, entry)
+            } else if entry.service or not annotations.isService {
+              readEntry(annotations, entry)
             } else if extraContext.annotationDialects[tostring(entry.library)].readsServices and entry.text != "false" {
               problem := "the annotation is not supported on a Service. Move it to the Ingress"
-              Report(a, entry, "UnsupportedAnnotation", problem, true)
+              Report(annotations, entry, "UnsupportedAnnotation", problem, true)
             }
           }
         }
 
-        var readAll = func(a map[string]any, inherited []Layer) map[string]any {
-          s, object := map[string]any{}, a.object
+        // The annotation-dialect-* snippets derive further settings. The names are those of the manual.
+        var runDialectHooks = func(a Annotations, s map[string]any, layer Layer) {
+          var object any = a.object
           settings := s
-          a["settings"], a["sources"] = settings, map[string]any{}
-          own := Layer{Namespace: object.metadata.namespace, Values: to_str_map(object.metadata.annotations)}
-          for layer in append([]Layer{own}, inherited...) {
-            if not layer.Values {
-              continue
-            }
-            written := len(s)
-            readLayer(a, layer)
-            // A layer's derived values also override the layers below it.
-            if len(s) > written and not renderSubject.rejected {
-              a := Annotations(a)
-              _ = render_glob "annotation-dialect-*" inherit_context
-            }
+          _ = render_glob "annotation-dialect-*" inherit_context
+        }
+
+        // The setting `needed` and its alternatives in the catalog.
+        var withAlternatives = func(needed string) []string {
+          choices := []string{}
+          for needed != "" and choices not contains needed {
+            choices = append(choices, needed)
+            needed = tostring(extraContext.annotationSettings[needed].alternative)
           }
-          for _, setting := range keys(s) | filter(name => s[name] and a.sources[name].setting == name) {
-            origin := a.sources[setting]
+          return choices
+        }
+
+        // Removes each setting that lacks the one that it needs. The others bring their defaults.
+        var completeSettings = func(annotations Annotations, s map[string]any) {
+          for _, setting := range keys(s) | filter(name => s[name] and annotations.sources[name].setting == name) {
+            origin := annotations.sources[setting]
             // Only the route's rules know whether a Gateway's policy has the guard that the setting narrows.
-            mayNarrow := origin.narrows and (a.kind == "HTTPRoute" or a.kind == "GRPCRoute")
+            mayNarrow := origin.narrows and (annotations.kind == "HTTPRoute" or annotations.kind == "GRPCRoute")
             if needed := tostring(origin.needs); needed != "" and not s[needed] and not mayNarrow {
-              choices := []string{}
-              for needed != "" and choices not contains needed {
-                choices = append(choices, needed)
-                needed = tostring(extraContext.annotationSettings[needed].alternative)
-              }
-              if not (choices | filter(each => s[each])) {
-                Invalid(a, setting, "it needs a valid annotation for " + join(choices, " or "))
+              if choices := withAlternatives(needed); not (choices | filter(each => s[each])) {
+                Invalid(annotations, setting, "it needs a valid annotation for " + join(choices, " or "))
                 continue
               }
             }
             for name, value := range origin.defaults {
-              Derive(a, setting, name, value)
+              Derive(annotations, setting, name, value)
             }
           }
-          return a
         }
 
-        // These return the record Annotations. This one reads only the object's own annotations.
-        var ReadAnnotations = func(object any, isService bool) map[string]any {
-          return readAll(map[string]any{"object": object, "isService": isService}, nil)
+        var readAll = func(annotations Annotations, inherited []Layer) Annotations {
+          s, metadata := map[string]any{}, annotations.object.metadata
+          annotations.settings, annotations.sources = s, map[string]Origin{}
+          own := Layer{Namespace: metadata.namespace, Values: to_str_map(metadata.annotations)}
+          for layer in append([]Layer{own}, inherited...) {
+            if not layer.Values {
+              continue
+            }
+            countBefore := len(s)
+            readLayer(annotations, layer)
+            // A layer's derived values also override the layers below it.
+            if len(s) > countBefore and not renderSubject.rejected {
+              runDialectHooks(annotations, s, layer)
+            }
+          }
+          completeSettings(annotations, s)
+          return annotations
+        }
+
+        // Only the object's own annotations.
+        var ReadAnnotations = func(object KubeObject, isService bool) Annotations {
+          return readAll(Annotations{object: object, isService: isService}, nil)
         }
 
         // The annotations of a Service, as they apply to the routes of this Ingress.
-        var ReadService = func(ingress any, name string) map[string]any {
+        var ReadService = func(ingress KubeObject, name string) Annotations {
           service := ServiceForHooks(ingress.metadata.namespace, name, "")
-          return readAll(map[string]any{"object": service, "isService": true, "ingress": ingress}, nil)
+          return readAll(Annotations{object: service, isService: true, ingress: ingress}, nil)
         }
 
-        var ReadLayers = func(kind string, object any, hostLayers ...Layer) map[string]any {
+        // The object's annotations, then the `hostLayers`, then the cluster's defaults.
+        var ReadLayers = func(kind string, object KubeObject, hostLayers ...Layer) Annotations {
           compute := func() any {
-            a := map[string]any{"object": object, "kind": kind, "cache": map[string]any{}}
-            return readAll(a, append(hostLayers, ClusterLayer()))
+            annotations := Annotations{object: object, kind: kind, cache: map[string]any{}}
+            return readAll(annotations, append(hostLayers, ClusterLayer()))
           }
           if not renderSubject.rejected {
             return compute()
           }
           // A rejected Ingress asks for each of its hosts.
-          meta := object.metadata
-          key := join_key(" ", "haptic-annotations", kind, meta.namespace, meta.name, toJSON(hostLayers))
-          a, _ := shared.ComputeIfAbsent(key, compute)
-          return a
+          metadata := object.metadata
+          key := join_key(" ", "haptic-annotations", kind, metadata.namespace, metadata.name, toJSON(hostLayers))
+          annotations, _ := shared.ComputeIfAbsent(key, compute)
+          return annotations
         }
       %%}
-
-  features-030-check-route-defaults:
-    template: |
-      {%- import "util-annotation-entries" for DefaultEntry -%}
-      {%- import "util-annotation-values" for ParseValue -%}
-      {%- import "util-route-features" for IsInherited -%}
-      {%%-
-        for name, value := range extraContext.routeDefaults {
-          entry, subject := DefaultEntry(name), "extraContext.routeDefaults." + name
-          if entry.status == "unknown" or entry.status == "unsupported" {
-            fail(subject + " is not a supported annotation. Use a name from haproxy-haptic.org/, without the prefix.")
-          }
-          if not IsInherited(entry) or hasPrefix(name, "auth-tls-") {
-            fail(subject + " cannot be a default. Set it on the Ingress.")
-          }
-          if regex_search(toJSON(value), `^[\[{n]`) {
-            fail(subject + " must be text, as in an annotation. Separate the items of a list with commas.")
-          }
-          if _, expected := ParseValue(entry, strip(tostring(value))); expected != "" {
-            fail(subject + " is " + toJSON(value) + ". Use " + expected + ".")
-          }
-        }
-      -%%}

@@ -1,3 +1,15 @@
+# Turns annotations and HAProxyRoutePolicies into settings, and settings into route steps and backend options.
+#
+#   lookup.yaml       finds the setting behind an annotation's key
+#   values.yaml       parses its text
+#   read.yaml         combines an object's annotations with the defaults that it inherits
+#   context.yaml      reports their problems
+#   hooks.yaml        applies the settings to an Ingress's routes, and backends.yaml to their backends
+#   gateway/          the same for the routes of Gateway API
+#   guard-order.yaml  the order of a route's steps
+#   catalog/          the features, each with its settings and steps
+#   route-policy/     HAProxyRoutePolicy
+#   unread-guards/    closes routes whose guard belongs to a library that is off
 watchedResources:
   configMaps:
     apiVersion: v1

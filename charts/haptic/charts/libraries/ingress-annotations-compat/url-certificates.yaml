@@ -2,11 +2,12 @@
 templateSnippets:
   util-url-certificates:
     template: |
+      {%- import "util-annotation-records" for Annotations -%}
       {%- import "util-ca-bundle" for RegisterCABundle -%}
       {%- import "util-escape" for Quote -%}
       {%- import "util-expiry-events" for IsDue -%}
-      {%- import "util-superseded-cas" for RecordBundleExpiry -%}
       {%- import "util-service-summaries" for SummarizePort -%}
+      {%- import "util-superseded-cas" for RecordBundleExpiry -%}
       {%%
         // HAProxy 3.4 reads this variable itself, but older versions do not.
         const systemCAs = `"${SSL_CERT_DIR-@system-ca}"`
@@ -18,40 +19,49 @@ templateSnippets:
             return true
           }
           names := regexp(`^(?:[^.]+\.)?([^.]+)\.([^.]+)\.svc\.`).FindSubmatch(host)
-          return len(names) > 0 and not isNil(SummarizePort(names[2], names[1], port).Service)
+          if not names {
+            return false
+          }
+          service, namespace := names[1], names[2]
+          return not isNil(SummarizePort(namespace, service, port).Service)
         }
 
-        // For an entry of urlHosts. A missing value would equal false too.
-        var IsExempt = func(entry any) bool {
-          return toJSON(entry.verify) == "false"
+        // An entry of extraContext.annotations.urlHosts.
+        type urlHost record { ca, serverName, verify any }
+
+        // Whether the operator has turned verification off.
+        var IsExempt = func(entry urlHost) bool {
+          verifies, isSet := entry.verify.(bool)
+          return isSet and not verifies
         }
 
         // The argument of ca-file, or "" if the host is not verified.
-        var chooseCAs = func(a map[string]any, setting string, host string, isInCluster bool) string {
-          own := extraContext.annotations.urlHosts[host]
+        var chooseCAs = func(annotations Annotations, setting string, host string, isInCluster bool) string {
+          entry := extraContext.annotations.urlHosts[host]
           switch {
-          case IsExempt(own):
+          case IsExempt(entry):
             return ""
-          case not isNil(own.ca):
+          case not isNil(entry.ca):
             ca := shared.Call("route-data-420-url-host-ca", map[string]any{"host": host})
             for expiry in ca.expiries {
               if IsDue(expiry) {
-                RecordBundleExpiry(a.object, "the operator's urlHosts entry for " + host, expiry, toSlice(ca.expiries))
+                location := "the operator's urlHosts entry for " + host
+                RecordBundleExpiry(annotations.object, location, expiry, toSlice(ca.expiries))
               }
             }
             return RegisterCABundle(ca.bundle)
           case tostring(extraContext.annotations.caFile) != "":
             return Quote(extraContext.annotations.caFile)
-          case isNil(own) and (isInCluster or a.sources[setting].skipsVerification == true):
+          case isNil(entry) and (isInCluster or annotations.sources[setting].skipsVerification == true):
             return ""
           }
           return systemCAs
         }
 
         // The server keywords for TLS to the host of a setting's URL. HAProxy requires the SNI name in the certificate.
-        var URLTLSFlags = func(a map[string]any, setting string, host string, isInCluster bool) string {
+        var URLTLSFlags = func(annotations Annotations, setting string, host string, isInCluster bool) string {
           name := toLower(extraContext.annotations.urlHosts[host].serverName | fallback(host))
-          if file := chooseCAs(a, setting, host, isInCluster); file != "" {
+          if file := chooseCAs(annotations, setting, host, isInCluster); file != "" {
             return sprintf("ssl verify required ca-file %s sni str(%s)", file, name)
           }
           return sprintf("ssl verify none sni str(%s)", name)
@@ -69,6 +79,7 @@ templateSnippets:
         shared.Return(map[string]any{"bundle": bundle, "expiries": ca_expiries(bundle, "", WarningDays())})
       -%%}
 
+  # Rejects a configuration with an invalid entry in urlHosts.
   features-030-check-url-hosts:
     template: |
       {%- import "util-ca-bundle" for CABundle -%}
@@ -76,21 +87,23 @@ templateSnippets:
       {%- import "util-url-certificates" for IsExempt -%}
       {%%-
         isPlainHost := func(name string) bool { return IsHostname(name) and not hasPrefix(name, "*") }
-        for host, own := range extraContext.annotations.urlHosts {
+        for host, entry := range extraContext.annotations.urlHosts {
           subject := "extraContext.annotations.urlHosts has the host " + toJSON(host)
           if not isPlainHost(host) {
             fail(subject + ". Use the host of a URL in lower case, without a port or a wildcard.")
           }
-          if not regex_search(toJSON(own), `^\{"`) or not regex_search(toJSON(own.verify), `^(null|true|false)$`) {
+          fields, _ := entry.(map[string]any)
+          _, isBool := fields.verify.(bool)
+          if not fields or not (isBool or isNil(fields.verify)) {
             fail(subject + " without a valid entry. Give it ca, serverName, or verify: true or false.")
           }
-          if not isNil(own.ca) and IsExempt(own) {
+          if not isNil(entry.ca) and IsExempt(entry) {
             fail(subject + " with both ca and verify: false. Remove one of them.")
           }
-          if not isNil(own.ca) and CABundle(tostring(own.ca)) == "" {
+          if not isNil(entry.ca) and CABundle(tostring(entry.ca)) == "" {
             fail(subject + " with a ca that is not readable. Use the text of PEM certificates, not a file name.")
           }
-          if not isNil(own.serverName) and not isPlainHost(toLower(tostring(own.serverName))) {
+          if not isNil(entry.serverName) and not isPlainHost(toLower(tostring(entry.serverName))) {
             fail(subject + " with an invalid serverName. Use a DNS name of its certificate.")
           }
         }

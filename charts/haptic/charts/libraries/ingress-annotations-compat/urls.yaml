@@ -1,3 +1,4 @@
+# Finds or creates the backend for the URL of an auth service or a mirror.
 templateSnippets:
   util-url-services:
     template: |
@@ -20,12 +21,14 @@ templateSnippets:
 
   util-annotation-urls:
     template: |
+      {%- import "util-annotation-records" for Annotations -%}
       {%- import "util-annotations" for Invalid, Rule, Unresolved -%}
       {%- import "util-backend-protocols" for SchemeRule -%}
       {%- import "util-dns" for AwaitAddress, CompanionBackend, NoAddress -%}
       {%- import "util-dns-servers" for AddressServers, Companions -%}
       {%- import "util-names" for IsIPv4 -%}
       {%- import "util-own-ports" for MayBePrivatePort -%}
+      {%- import "util-route-records" for BackendSpec -%}
       {%- import "util-service-backend" for UseService -%}
       {%- import "util-service-names" for AliasChain, FollowAliases, ServiceName, ServiceOfHost -%}
       {%- import "util-services" for IsExternalHost -%}
@@ -36,6 +39,7 @@ templateSnippets:
         type URL struct { Authority, Host, Port, Path string; TLS, GRPC bool }
 
         var ParseURL = func(url string) URL {
+          // svc://NAMESPACE/NAME:PORT becomes the Service's DNS name, and each variable for the host becomes $host.
           url = regexp(`^(?:svc|service)://([-\w]+)/([-\w]+):`).ReplaceAll(url, "http://$2.$1.svc:")
           url = regexp(`^([^/]+)//\$(best_http_host|http_host|server_name)\b`).ReplaceAll(url, "$1//$$host")
           const authority = `((\$host|[-.\w]+)(?::([-\w]+))?)`
@@ -44,10 +48,14 @@ templateSnippets:
           if not parts {
             return URL{}
           }
-          isTLS, isGRPC := parts[1] == "https" or parts[1] == "grpcs", hasPrefix(parts[1], "grpc")
-          parsed := URL{parts[2], trimSuffix(toLower(parts[3]), "."), parts[4], parts[5], isTLS, isGRPC}
+          scheme, host := parts[1], parts[3]
+          parsed := URL{
+            Authority: parts[2], Host: trimSuffix(toLower(host), "."), Port: parts[4], Path: parts[5],
+            TLS: scheme == "https" or scheme == "grpcs", GRPC: hasPrefix(scheme, "grpc"),
+          }
+          // The name of a Service's port does not belong in the Host header.
           if not isdigit(parsed.Port) {
-            parsed.Authority = parts[3]
+            parsed.Authority = host
           }
           if parsed.Port == "" and parsed.TLS {
             parsed.Port = "443"
@@ -58,16 +66,16 @@ templateSnippets:
         }
 
         // An outside host behind an ExternalName counts as the URL's host, unless the operator has an entry for that.
-        var tlsFlags = func(a map[string]any, setting string, url URL, service ServiceName) string {
+        var tlsFlags = func(annotations Annotations, setting string, url URL, service ServiceName) string {
           isInCluster := service.Name != "" or IsClusterName(url.Host, url.Port)
           if service.Name == "" {
             service = ServiceOfHost(url.Host)
           }
           outsideHost := FollowAliases(service).OutsideHost
           if outsideHost == "" or not isNil(extraContext.annotations.urlHosts[url.Host]) {
-            return URLTLSFlags(a, setting, url.Host, isInCluster)
+            return URLTLSFlags(annotations, setting, url.Host, isInCluster)
           }
-          flags := URLTLSFlags(a, setting, outsideHost, IsClusterName(outsideHost, url.Port))
+          flags := URLTLSFlags(annotations, setting, outsideHost, IsClusterName(outsideHost, url.Port))
           if hasPrefix(flags, "ssl verify none") {
             // Only verification needs an SNI name that differs from the Host header.
             return replace(flags, "str(" + outsideHost + ")", "str(" + url.Host + ")")
@@ -75,13 +83,14 @@ templateSnippets:
           return flags
         }
 
-        var serverFlags = func(a map[string]any, setting string, url URL, service ServiceName) string {
+        // The server keywords for the URL's protocol.
+        var serverFlags = func(annotations Annotations, setting string, url URL, service ServiceName) string {
           if not url.TLS and url.GRPC {
             return "proto h2"
           } else if not url.TLS {
             return ""
           }
-          flags := tlsFlags(a, setting, url, service)
+          flags := tlsFlags(annotations, setting, url, service)
           if url.GRPC {
             flags += " alpn h2"
           }
@@ -97,6 +106,8 @@ templateSnippets:
           Rule("sections", section...)
         }
 
+        // Adds a backend for a host that is no Service, and returns its name. Equal backends get the same name.
+        // kubernetes-backends/dns.yaml explains the companion.
         var externalBackend = func(url URL, flags string, lines []string) string {
           if url.GRPC {
             lines = append(lines, SchemeRule(url.TLS) + " # haptic:no-guard")
@@ -119,32 +130,42 @@ templateSnippets:
           return name
         }
 
-        // The backend for a URL, or "" after reporting the problem. A Service's DNS name leads straight to its pods.
-        var URLBackend = func(a map[string]any, setting string, url URL, lines []string) string {
-          if not IsExternalHost(url.Host) {
-            Invalid(a, setting, "the URL needs a fixed host that is not loopback or link-local, and no credentials")
+        // The backend with the pods of the URL's Service, or "" after reporting the problem.
+        var serviceBackend = func(
+          annotations Annotations, setting string, url URL, service ServiceName, lines []string,
+        ) string {
+          // Each subrequest is a new client connection, which would otherwise open a new one to the pod.
+          options := BackendSpec{profile: append(lines, "http-reuse always")}
+          if flags := serverFlags(annotations, setting, url, service); flags != "" {
+            options.protocol, options.flags = "http", []string{flags}
+          }
+          backend := UseService(service.Namespace, service.Name, url.Port, options)
+          if backend.Reason != "" {
+            Unresolved(annotations, setting, backend.Message)
             return ""
           }
-          service := ServiceOfURL(a.object.metadata.namespace, url.Host, url.Port)
-          if service.Name != "" {
-            // Each subrequest is a new client connection, which would otherwise open a new one to the pod.
-            opts := map[string]any{"profile": append(lines, "http-reuse always")}
-            if flags := serverFlags(a, setting, url, service); flags != "" {
-              opts["protocol"], opts["flags"] = "http", []string{flags}
-            }
-            backend := UseService(service.Namespace, service.Name, url.Port, opts)
-            if backend.Reason == "" {
-              return backend.Name
-            }
-            Unresolved(a, setting, backend.Message)
-          } else if not extraContext.externalName.enabled {
-            Invalid(a, setting, "a host that is not a Service needs extraContext.externalName.enabled")
-          } else if toint(url.Port) < 1 or toint(url.Port) > 65535 {
-            Invalid(a, setting, "the URL needs a port from 1 to 65535")
-          } else {
-            return externalBackend(url, serverFlags(a, setting, url, service), lines)
+          return backend.Name
+        }
+
+        // The backend for a URL, with the directives `lines`, or "" after reporting the problem.
+        var URLBackend = func(annotations Annotations, setting string, url URL, lines []string) string {
+          if not IsExternalHost(url.Host) {
+            const problem = "the URL needs a fixed host that is not loopback or link-local, and no credentials"
+            Invalid(annotations, setting, problem)
+            return ""
           }
-          return ""
+          service := ServiceOfURL(annotations.object.metadata.namespace, url.Host, url.Port)
+          switch {
+          case service.Name != "":
+            return serviceBackend(annotations, setting, url, service, lines)
+          case not extraContext.externalName.enabled:
+            Invalid(annotations, setting, "a host that is not a Service needs extraContext.externalName.enabled")
+            return ""
+          case toint(url.Port) < 1 or toint(url.Port) > 65535:
+            Invalid(annotations, setting, "the URL needs a port from 1 to 65535")
+            return ""
+          }
+          return externalBackend(url, serverFlags(annotations, setting, url, service), lines)
         }
       %%}
 

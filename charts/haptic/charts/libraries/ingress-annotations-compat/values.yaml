@@ -1,6 +1,16 @@
+# Parses the text of an annotation by its type. catalog/types.yaml has each type's pattern.
 templateSnippets:
+  util-annotation-value-types:
+    template: |
+      {%%
+        // An entry of extraContext.annotationTypes. With a separator, the value is a list.
+        type ValueType record { pattern, expected string; separator, max, members any }
+      %%}
+
   util-annotation-values:
     template: |
+      {%- import "util-annotation-records" for Origin -%}
+      {%- import "util-annotation-value-types" for ValueType -%}
       {%- import "util-aws-lc" for ExpectedCipherList -%}
       {%- import "util-expressions" for ExpressionError, ToPCRE -%}
       {%- import "util-names" for IsCIDR, IsHostname, IsIP -%}
@@ -28,6 +38,7 @@ templateSnippets:
           return regexp(`^"(.*)"$|^'(.*)'$`).ReplaceAll(text, "$1$2")
         }
 
+        // Multiplies the leading number by the factor of the unit after it.
         var scale = func(text string, units map[string]int) int {
           digits := regexp(`^\d*`).Find(text)
           return toint(digits) * units[toLower(text[len(digits):])]
@@ -39,9 +50,10 @@ templateSnippets:
           return []string{pattern, target}, IsRegex(pattern) and IsTemplate(target)
         }
 
-        var MatchesType = func(kind any, text string) bool {
+        // Whether one item matches the pattern of its type.
+        var MatchesType = func(valueType ValueType, text string) bool {
           hasControls := regex_search(text, `[\x00-\x08\x0b-\x1f\x7f]`)
-          return len(text) <= 6000 and not hasControls and regex_search(text, "^(?:" + kind.pattern + ")$")
+          return len(text) <= 6000 and not hasControls and regex_search(text, "^(?:" + valueType.pattern + ")$")
         }
 
         // Browsers send an IPv6 address in its shortest form.
@@ -54,15 +66,16 @@ templateSnippets:
           return replace(text, "[" + address + "]", "[" + trimSuffix(network, "/128") + "]"), true
         }
 
+        // Returns the value of an item that matches its pattern, and whether it is valid.
         // Durations become milliseconds, sizes bytes, and headers and rewrites pairs.
-        var convert = func(kind string, text string) (any, bool) {
-          switch kind {
+        var convert = func(typeName string, text string) (any, bool) {
+          switch typeName {
           case "bool":
             return regex_search(text, `^(?i)(true|on|1)$`), true
           case "number", "positive", "port", "weight":
             return toint(text), true
           case "duration", "seconds":
-            if kind == "seconds" and isdigit(text) {
+            if typeName == "seconds" and isdigit(text) {
               text += "s"
             }
             time := scale(text, map[string]int{"": 1, "ms": 1, "s": 1000, "m": 60000, "h": 3600000, "d": 86400000})
@@ -96,17 +109,17 @@ templateSnippets:
             if len(words) == 1 {
               words = []string{"(.*)", text}
             }
-            pair, isValid := RewritePair(words[0], words[1])
-            return pair, isValid
+            return RewritePair(words[0], words[1])
           }
           return text, true
         }
 
-        var parseChoice = func(values any, text string) (any, string) {
-          choices, isMap := values.(map[string]any)
+        // entry.values is a list of words, or a map from each word to its value.
+        var parseChoice = func(entry Origin, text string) (any, string) {
+          choices, isMap := entry.values.(map[string]any)
           if not isMap {
             choices = map[string]any{}
-            for _, value := range toStringSlice(values) {
+            for _, value := range toStringSlice(entry.values) {
               choices[value] = value
             }
           }
@@ -119,7 +132,7 @@ templateSnippets:
         }
 
         // These lists can be too long for the checks that other types get.
-        var parseNetworks = func(items []string, kind any) (any, string) {
+        var parseNetworks = func(items []string, valueType ValueType) (any, string) {
           const maxAddresses = 25000
           if len(items) > maxAddresses {
             return nil, sprintf("at most %d addresses or CIDRs", maxAddresses)
@@ -127,49 +140,49 @@ templateSnippets:
           networks := []any{}
           for _, each := range items {
             if not IsCIDR(trimPrefix(each, "!")) {
-              return nil, kind.expected
+              return nil, valueType.expected
             }
             networks = append(networks, each)
           }
           if not networks {
-            return nil, kind.expected
+            return nil, valueType.expected
           }
           return networks, ""
         }
 
         // Returns the value, or else what was expected.
-        var ParseValue = func(entry map[string]any, text string) (any, string) {
+        var ParseValue = func(entry Origin, text string) (any, string) {
           if entry.values {
-            value, expected := parseChoice(entry.values, text)
-            return value, expected
+            return parseChoice(entry, text)
           }
-          kind := extraContext.annotationTypes[tostring(entry["type"])]
+          var valueType ValueType = extraContext.annotationTypes[tostring(entry["type"])]
           items := []string{text}
-          if kind.separator {
-            items = regexp(kind.separator).Split(text, -1) | map(each => strip(each)) | filter(each => each != "")
+          if valueType.separator {
+            items = regexp(valueType.separator).Split(text, -1) | map(each => strip(each))
+            items = items | filter(each => each != "")
           }
           if entry["type"] == "networks" {
-            networks, expected := parseNetworks(items, kind)
-            return networks, expected
+            return parseNetworks(items, valueType)
           }
           values := []any{}
           for _, each := range items {
             if len(each) > 6000 {
               return nil, "at most 6000 bytes"
             }
-            if not MatchesType(kind, each) {
-              return nil, kind.expected
+            if not MatchesType(valueType, each) {
+              return nil, valueType.expected
             }
-            value, valid := convert(entry["type"], each)
-            if not valid and not entry.defersVariables or kind.max and toint(value) > toint(kind.max) {
-              return nil, kind.expected
+            value, isValid := convert(entry["type"], each)
+            isTooLarge := valueType.max and toint(value) > toint(valueType.max)
+            if isTooLarge or not (isValid or entry.defersVariables) {
+              return nil, valueType.expected
             }
             values = append(values, value)
           }
           if not values {
-            return nil, kind.expected
+            return nil, valueType.expected
           }
-          if kind.separator {
+          if valueType.separator {
             return values, ""
           }
           // ssl-close-ignored-ciphers handles the ciphers of a host, whatever their list.
@@ -184,15 +197,18 @@ templateSnippets:
 
   util-annotation-booleans:
     template: |
+      {%- import "util-annotation-records" for Origin -%}
       {%%
         // Replaces a dialect's own word for true or false, if the annotation is a switch.
-        var StandardBoolean = func(entry map[string]any, text string) string {
+        var StandardBoolean = func(entry Origin, text string) string {
           dialect := extraContext.annotationDialects[tostring(entry.library)]
           isTrue := toStringSlice(dialect.trueWords) contains toLower(text)
           if not isTrue and toStringSlice(dialect.falseWords) not contains toLower(text) {
             return text
           }
-          if entry["type"] == "bool" or regex_search(toJSON([]any{entry.values, entry.accepts}), `"(true|false)"`) {
+          // The words may be items of a list, or keys or values of a map.
+          choices := []any{entry.values, entry.accepts}
+          if entry["type"] == "bool" or regex_search(toJSON(choices), `"(true|false)"`) {
             return tostring(isTrue)
           }
           return text

@@ -30,6 +30,10 @@ templateSnippets:
           type, values, note, accepts, defaults, expands, replace, reject, lenient, optional, yields, service any
           feature, kinds, guard, security, restricts, needs, alternative, enabledBy, narrows, coversFilters any
           field, fieldValue, fieldPrefix, section any
+          expressions, skipsVerification any
+
+          // spoa-hub
+          wafDigest, wafPolicy any
         }
 
         type Annotations record {

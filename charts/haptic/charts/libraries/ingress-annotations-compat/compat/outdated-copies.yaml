@@ -4,6 +4,7 @@ templateSnippets:
   util-outdated-copies:
     template: |
       {%%
+        // The settings in `s` that an outdated copy ignores.
         var UnenforcedSettings = func(s any) []string {
           return keys(extraContext.unenforcedSettings) | filter(name => s[name])
         }
@@ -17,37 +18,43 @@ templateSnippets:
   util-restricting-settings:
     template: |
       {%%
+        // Whether ignoring the setting could admit more clients. Only `restricts: false` says that it cannot.
         var ClosesRoute = func(setting string) bool {
-          return toJSON(extraContext.annotationSettings[setting].restricts) != "false"
+          restricts, isDeclared := extraContext.annotationSettings[setting].restricts.(bool)
+          return restricts or not isDeclared
         }
       %%}
 
   # Inherits: a, s
   annotation-policy-001-outdated-copies:
     template: |
+      {%- import "util-unenforced-settings" for DropUnenforcedSettings -%}
       {%%-
         if extraContext.unenforcedSettings {
-          _ = render "annotation-outdated-copies" inherit_context
+          DropUnenforcedSettings(a, s)
         }
       -%%}
 
-  # Admission tolerates such a route, because only the operator can update the copy.
-  # Inherits: a, s
-  annotation-outdated-copies:
+  util-unenforced-settings:
     template: |
+      {%- import "util-annotation-records" for Annotations, Origin -%}
       {%- import "util-annotations" for Report -%}
       {%- import "util-outdated-copies" for DescribeOutdatedCopy, UnenforcedSettings -%}
       {%- import "util-restricting-settings" for ClosesRoute -%}
-      {%%-
-        for setting in UnenforcedSettings(s) {
-          origin := merge(map[string]any{"key": setting}, a.sources[setting])
-          origin["security"] = ClosesRoute(setting)
-          Report(a, origin, "OutdatedSnippet", DescribeOutdatedCopy(setting), true)
-          // Bundled code that the copy calls may fail on this setting.
-          delete(s, setting)
+      {%%
+        // Reports and removes them. Admission tolerates such a route, because only the operator can update the copy.
+        var DropUnenforcedSettings = func(annotations Annotations, s map[string]any) {
+          for setting in UnenforcedSettings(s) {
+            var origin Origin = merge(Origin{key: setting}, annotations.sources[setting])
+            origin.security = ClosesRoute(setting)
+            Report(annotations, origin, "OutdatedSnippet", DescribeOutdatedCopy(setting), true)
+            // Bundled code that the copy calls may fail on this setting.
+            delete(s, setting)
+          }
         }
-      -%%}
+      %%}
 
+  # The same for the guards of an HAProxyRoutePolicy.
   # Inherits: policy
   route-policy-read-001-outdated-copies:
     requires: [gatewayClasses, gateways, referenceGrants, routePolicies]

@@ -1,4 +1,4 @@
-# Compares an unread allow list with those that its route inherits.
+# Compares an allow list of a library that is off (find.yaml) with those that its route inherits.
 templateSnippets:
   util-inherited-allow-lists:
     template: |
@@ -15,7 +15,7 @@ templateSnippets:
           return trimPrefix(network, "!")
         }
 
-        // The blocks that a list admits. `blocks` is a result of cidr_partition.
+        // The address blocks that a list admits. `blocks` has the disjoint blocks of each network, from cidr_partition.
         var admittedBlocks = func(networks []string, blocks map[string]any) map[string]bool {
           admitted := map[string]bool{}
           exceptions := networks | filter(each => hasPrefix(each, "!"))
@@ -35,9 +35,11 @@ templateSnippets:
           }
           all := append(lists | flat_map(list => list.Networks), own...)
           blocks := cidr_partition(unique(all | map(each => withoutMark(each))))
-          byOwn, byLists := admittedBlocks(own, blocks), lists | map(list => admittedBlocks(list.Networks, blocks))
+          byOwn := admittedBlocks(own, blocks)
+          byLists := lists | map(list => admittedBlocks(list.Networks, blocks))
           for block in keys(byLists[0]) | reject(each => byOwn[each]) {
-            if not (byLists | reject(admitted => admitted[block])) {
+            passesAllLists := not (byLists | reject(admitted => admitted[block]))
+            if passesAllLists {
               return false
             }
           }

@@ -4,24 +4,36 @@
 templateSnippets:
   util-enforce-unread-guards:
     template: |
-      {%- import "util-inherited-allow-lists" for AdmitsAllOf, InheritedAllowList -%}
-      {%- import "util-route-filters" for ReadSteps, StepDefinition -%}
+      {%- import "util-annotation-records" for Origin -%}
       {%- import "util-find-unread-guards" for KindsOfSettings, UnreadGuard -%}
+      {%- import "util-inherited-allow-lists" for AdmitsAllOf, InheritedAllowList -%}
+      {%- import "util-object-records" for KubeObject -%}
+      {%- import "util-route-filters" for ReadSteps, StepDefinition -%}
+      {%- import "util-route-records" for RouteView -%}
       {%%
         const allowList = "allowlist-source-range"
 
-        // The kinds of guards that a finished route has, apart from allow lists.
-        var enforcedKinds = func(route map[string]any, steps string, settings any) map[string]bool {
+        // A route after all hooks, with all of its steps and the settings behind them.
+        type finishedRoute struct {
+          View RouteView
+          Steps string
+          Settings map[string]any
+          Sources map[string]Origin
+        }
+
+        // The kinds of guards that the route has, apart from allow lists.
+        var enforcedKinds = func(route RouteView, steps string, settings map[string]any) map[string]bool {
           flags, kinds := toStringSlice(route.flags), map[string]bool{}
           // A closed route has lost its steps, and oauth has none on the path of oauth2-proxy.
           if route.closed or settings.oauth {
             kinds = KindsOfSettings(settings)
           }
           kinds["waf"] = flags | filter(flag => hasPrefix(flag, "waf=")) and flags not contains "waf-detect"
-          authenticates := kinds["authentication"] or route.listenerAuthenticates == true
+          authenticates := kinds["authentication"] or route.listenerAuthenticates
           for step in ReadSteps(steps) {
             switch step.Name {
             case "allow", "allow_hop", "nginx_allow":
+              // These are checks too, but of the address.
             case "deny":
               kinds["deny-list"] = true
             case "client_certificate":
@@ -35,9 +47,8 @@ templateSnippets:
         }
 
         // Whether the route has an allow list of its own, and those that it inherits.
-        var findAllowLists = func(
-          route map[string]any, steps string, settings any, sources any,
-        ) (bool, []InheritedAllowList) {
+        var findAllowLists = func(finished *finishedRoute) (bool, []InheritedAllowList) {
+          route, steps, settings := finished.View, finished.Steps, finished.Settings
           inherited := []InheritedAllowList{}
           addList := func(list InheritedAllowList) {
             inherited = append(inherited, list)
@@ -51,31 +62,33 @@ templateSnippets:
           if not KindsOfSettings(settings)["allow-list"] {
             return otherLists > 0, inherited
           }
-          layer := tostring(sources[allowList].layer)
+          layer := finished.Sources[allowList].layer
           addList(InheritedAllowList{toStringSlice(settings[allowList]), layer == "extraContext.routeDefaults"})
-          return otherLists > 0 or layer == "" or hasPrefix(layer, "Service "), inherited
+          isOwnSetting := layer == "" or hasPrefix(layer, "Service ")
+          return otherLists > 0 or isOwnSetting, inherited
         }
 
-        var isReplaced = func(guard UnreadGuard, route map[string]any, steps string, settings any, sources any) bool {
+        // Whether HAPTIC enforces a guard in the place of the unread one.
+        var isReplaced = func(guard UnreadGuard, route *finishedRoute) bool {
           if guard.isReplacedAtSource {
             return true
           } else if guard.kind != "allow-list" {
-            return enforcedKinds(route, steps, settings)[guard.kind]
+            return enforcedKinds(route.View, route.Steps, route.Settings)[guard.kind]
           }
-          hasOwnList, inherited := findAllowLists(route, steps, settings, sources)
+          hasOwnList, inherited := findAllowLists(route)
           hasListOfSource := guard.isInherited and inherited | reject(list => list.IsOfCluster)
           return hasOwnList or hasListOfSource or AdmitsAllOf(guard.networks, inherited)
         }
 
         // Records an Event for each library and source, and returns the last message.
-        var report = func(object any, guards []UnreadGuard, closes bool) string {
+        var report = func(object KubeObject, guards []UnreadGuard, closes bool) string {
           message := ""
           for _, group := range guards | group_by(guard => guard.source + " " + guard.library) {
-            var own []UnreadGuard = group
-            message = sprintf("%s: it needs the library %s, which is off. ", join(map_extract(own, "key"), ", "),
-              own[0].library)
-            if own[0].source != "" {
-              message = own[0].source + ": " + message
+            var first UnreadGuard = group[0]
+            names := join(map_extract(group, "key"), ", ")
+            message = sprintf("%s: it needs the library %s, which is off. ", names, first.library)
+            if first.source != "" {
+              message = first.source + ": " + message
             }
             if not closes {
               recordEvent(object, "AnnotationLibraryDisabled", message + "It is ignored. Remove it.")
@@ -84,7 +97,7 @@ templateSnippets:
             message += "Its routes return 503. Have the operator enable the library, or remove the annotation. " +
               "As a last resort, extraContext.annotations.ignore drops this access check on every Ingress"
             // The traefik library does not read that setting.
-            if own[0].library != "traefik" {
+            if first.library != "traefik" {
               message += ", also with the library on"
             }
             recordEvent(object, "AnnotationLibraryDisabled", message + ".", "error")
@@ -92,95 +105,20 @@ templateSnippets:
           return message
         }
 
-        // Reports the guards, and returns why the route must be closed, or "". `steps` are all of its steps, and
-        // `settings` and `sources` those of its context.
+        // Reports the guards, and returns why the route must be closed, or "". `steps` are all of its steps.
         var CheckUnreadGuards = func(
-          object any, guards []UnreadGuard, route map[string]any, steps string, settings any, sources ...any,
+          object KubeObject, guards []UnreadGuard, route RouteView, steps string,
+          settings map[string]any, sources map[string]Origin,
         ) string {
           var lost []UnreadGuard
           if not route.skip {
-            lost = guards | reject(guard => isReplaced(guard, route, steps, settings, append(sources, nil)[0]))
+            finished := &finishedRoute{View: route, Steps: steps, Settings: settings, Sources: sources}
+            lost = guards | reject(guard => isReplaced(guard, finished))
           }
           if lost {
             return report(object, lost, true)
           }
           _ = report(object, guards, false)
           return ""
-        }
-      %%}
-
-  # These two run after the hooks that add guards.
-  # Inherits: ingress, options, path, route
-  ingress-route-zz-unread-guards:
-    template: |
-      {%%-
-        if options.annotations.unreadGuards or options.serviceGuards {
-          _ = render "annotation-unread-guards" inherit_context
-        }
-      -%%}
-
-  # Inherits: attachment, object, options, route
-  gateway-route-zz-unread-guards:
-    template: |
-      {%%-
-        if a := options[attachment.Gateway.key]; a.unreadGuards {
-          _ = render "annotation-gateway-unread-guards" inherit_context
-        }
-      -%%}
-
-  # Inherits: ingress, options, path, route
-  annotation-unread-guards:
-    template: |
-      {%- import "util-enforce-unread-guards" for CheckUnreadGuards -%}
-      {%- import "util-route-backends" for RespondStep, Response -%}
-      {%%-
-        guards := toSlice(options.annotations.unreadGuards)
-        if not path.isImplicit {
-          guards = append(guards, toSlice(options.serviceGuards)...)
-        }
-        a := options.annotations
-        if CheckUnreadGuards(ingress, guards, route, tostring(route.policy), a.settings, a.sources) != "" {
-          route["backend"], route["closed"] = "service_unavailable", true
-          route["policy"] = RespondStep(Response{Status: 503})
-        }
-      -%%}
-
-  # Inherits: a, attachment, object, route
-  annotation-gateway-unread-guards:
-    template: |
-      {%- import "util-acme" for IsSolverRoute -%}
-      {%- import "util-annotation-challenges" for ChallengeContext -%}
-      {%- import "util-enforce-unread-guards" for CheckUnreadGuards -%}
-      {%- import "util-gateway-records" -%}
-      {%%-
-        context := a
-        if route.isChallenge {
-          context = ChallengeContext(a, IsSolverRoute(object))
-        }
-        steps := sprint(route.firstSteps, route.policy, route.filterGuards, route.lastSteps)
-        route["listenerAuthenticates"] = attachment.Listener.requiredCAs != "" and not attachment.Listener.isOffloaded
-        guards := toSlice(context.unreadGuards)
-        problem := CheckUnreadGuards(object, guards, route, steps, context.settings, context.sources)
-        if problem != "" {
-          route["closed"] = true
-          // The route stays accepted, or DNS controllers would delete its records. Admission already has the Event.
-          if not route.unresolved and renderSubject.mode != "admission" {
-            route["unresolved"] = map[string]any{"reason": "AnnotationLibraryDisabled", "message": problem + "."}
-          }
-        }
-      -%%}
-
-  util-unread-canary:
-    template: |
-      {%- import "util-annotation-contexts" for IngressContext -%}
-      {%%
-        // HAPTIC's own annotation beside the unread one gives the setting a source.
-        var ReportUnreadCanary = func(context IngressContext) {
-          annotations, ingress := context.annotations, context.ingress
-          if annotations.unreadCanary and isNil(annotations.sources.canary) {
-            const problem = ": it needs the library nginx-ingress, which is off. The canary gets no requests. " +
-              "Have the operator enable the library, or repeat all canary annotations with haproxy-haptic.org/."
-            recordEvent(ingress, "AnnotationLibraryDisabled", annotations.unreadCanary + problem, "error")
-          }
         }
       %%}
