@@ -1,7 +1,7 @@
 # Drops the options that are left over after an Ingress has lost its auth-url, as the other controllers do. They demand
 # no sign-in, so they close no route. The pod may still trust the auth service's headers, so clients cannot send them.
 templateSnippets:
-  # Inherits: a, s
+  # Inherits: a, routeContext, s
   annotation-policy-009-leftovers:
     template: |
       {%- import "util-annotation-records" for Annotations -%}

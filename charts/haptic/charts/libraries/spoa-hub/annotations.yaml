@@ -1,4 +1,4 @@
-# Overrides the dialects' WAF annotations, which are unsupported without this library.
+# The annotations that turn the WAF on. These entries override those of the dialects, where they are unsupported.
 templatingSettings:
   extraContext:
     annotationSettings:
@@ -53,21 +53,22 @@ templateSnippets:
   annotation-policy-015-waf:
     template: |
       {%- import "util-annotations" for Flag, Invalid -%}
+      {%- import "util-waf-records" for WAFChoice -%}
       {%%-
-        requested := append([]any{}, rulePolicies.WAFs...)
-        implied := s["waf-engine"] or s["waf-core-rules"] or s["waf-mode"]
-        if s["waf-policy"] or fallback(s.waf, implied) {
+        requested := append([]WAFChoice{}, rulePolicies.WAFs...)
+        isImplied := s["waf-engine"] or s["waf-core-rules"] or s["waf-mode"]
+        if s["waf-policy"] or fallback(s.waf, isImplied) {
           policy := tostring(s["waf-policy"] | fallback(extraContext.spoaHub.defaultPolicy))
           if keys(extraContext.spoaHub.policies) not contains policy {
             Invalid(a, "waf-policy", "the policy does not exist. Use a key of extraContext.spoaHub.policies")
             return
           }
-          requested = append(requested, map[string]any{"name": policy, "detects": s["waf-mode"] == "detect"})
+          requested = append(requested, WAFChoice{name: policy, detects: s["waf-mode"] == "detect"})
         }
         if not requested {
           return
         }
-        enforced := requested | reject(each => each.detects == true)
+        enforced := requested | reject(each => each.detects)
         chosen := append(enforced, requested...)[0]
         Flag(route, "waf=" + chosen.name + "=")
         if chosen.detects {

@@ -1,5 +1,5 @@
+# Counts the requests for which the agent gave no verdict, by whether they passed. haproxy.yaml has the other ACLs.
 templateSnippets:
-  # Counts the requests for which the agent gave no verdict. haproxy.yaml has the other ACLs.
   degraded-rules-300-waf:
     template: |
       {# Without a verdict, a policy that only detects lets requests pass too. #}

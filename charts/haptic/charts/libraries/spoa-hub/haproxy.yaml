@@ -1,3 +1,5 @@
+# The HAProxy rules that choose a request's WAF policy, send the request to the agent, and enforce its verdict.
+# txn.waf_policy has the policy's name, and txn.waf the verdict: pass, deny or error.
 files:
   spoe.conf:
     template: |
@@ -56,6 +58,7 @@ templateSnippets:
           http-request set-var(txn.waf_no_body) bool(true) if waf_streams !waf_selected
           http-request set-var(txn.waf_policy,ifnotset) var(txn.route_flags),field(2,=) if waf_requested
 
+  # Names the operator's WAF policy as a guard that TLS passthrough would skip.
   # Inherits: route
   passthrough-check-500-spoa:
     template: |
@@ -83,7 +86,10 @@ templateSnippets:
           acl waf_detect var(txn.waf_detect) -m found
           acl waf_agent_down nbsrv(spoa_hub) eq 0
       {%%
-        declare := func(policy any, matches string) string {
+        type PolicyOptions record { failOpen, inspectBody, largeBodies any }
+
+        // Adds the policies that `matches` selects to the ACL of each option that they have.
+        declare := func(policy PolicyOptions, matches string) string {
           lines := ""
           for acl, applies := range map[string]bool{
             "waf_fail_open": policy.failOpen == true,

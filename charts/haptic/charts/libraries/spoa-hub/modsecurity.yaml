@@ -10,33 +10,36 @@ templatingSettings:
       spoaHub.modsecuritySnippets: {open: true}
 
 templateSnippets:
+  # Replaces a snippet that has a policy with SecRuleEngine On, and rejects one that has none.
   # Inherits: entry
   annotation-expand-700-modsecurity:
     template: |
+      {%- import "util-annotation-records" for Origin -%}
       {%%-
         if entry.expands != "modsecurity" {
           return
         }
         digest := sha256(regexp(`[ \t\r]*\n[ \t\r\n]*`).ReplaceAll(entry.text, "\n"))
-        entry["wafDigest"] = digest
+        entry.wafDigest = digest
         if regex_search(entry.text, `^(?i)SecRuleEngine (On|DetectionOnly)$`) {
           return
         }
         bound := extraContext.spoaHub.modsecuritySnippets
         policy := bound[digest] | fallback(bound[digest + "-crs"])
         if not policy {
-          entry["problem"] = "the operator has bound no WAF policy to these rules. Run haptic migrate-check, " +
+          entry.problem = "the operator has bound no WAF policy to these rules. Run haptic migrate-check, " +
             "or add " + digest + " to extraContext.spoaHub.modsecuritySnippets"
           return
         }
         // The policy's own rules decide whether they only detect.
-        entry["text"], entry["wafPolicy"] = "SecRuleEngine On", policy
+        entry.text, entry.wafPolicy = "SecRuleEngine On", policy
       -%%}
 
-  # waf-policy overrides the snippet, and enable-modsecurity: "false" turns it off.
+  # Derives waf-policy from the snippet. An own waf-policy overrides that, and enable-modsecurity: "false" turns it off.
   # Inherits: a, s
   annotation-dialect-750-modsecurity:
     template: |
+      {%- import "util-annotation-records" for Annotations -%}
       {%- import "util-annotations" for Derive -%}
       {%%-
         from, digest := "waf-mode", a.sources["waf-mode"].wafDigest
@@ -52,11 +55,13 @@ templateSnippets:
         if s["waf-core-rules"] {
           digest = digest + "-crs"
         }
-        if policy := extraContext.spoaHub.modsecuritySnippets[digest] | fallback(a.sources[from].wafPolicy); policy {
+        policy := extraContext.spoaHub.modsecuritySnippets[digest] | fallback(a.sources[from].wafPolicy)
+        if policy {
           Derive(a, from, "waf-policy", policy)
         }
       -%%}
 
+  # Rejects a configuration with an invalid digest or an unknown policy.
   features-951-check-modsecurity-snippets:
     template: |
       {%%-

@@ -1,3 +1,5 @@
+# Sends requests to a web application firewall (WAF), which is an agent that speaks HAProxy's protocol SPOP.
+# See docs/guides/spoa.md.
 templatingSettings:
   extraContext:
     spoaHub:
@@ -31,54 +33,3 @@ templatingSettings:
     settingRules:
       spoaHub.policies: {open: true}
       spoaHub.policies.*: {fields: {failOpen: false, inspectBody: true, largeBodies: truncate}}
-
-templateSnippets:
-  features-950-spoa-hub:
-    template: |
-      {%- import "util-names" for IsDuration -%}
-      {%%-
-        const name = `^\w[-.\w]*$`
-        const address = `^(([\d.]+|\[[\da-f:]+\]):\d+|unix@/[-./\w]+)$`
-        const routeKey = `^(\*|(ingress|httproute|grpcroute)(/[-.a-z\d]+){0,2})$`
-        hub := extraContext.spoaHub
-        policies := keys(hub.policies)
-        check := func(key string, value any, valid bool, expected string) {
-          if not valid {
-            fail("extraContext.spoaHub." + key + " has " + toJSON(value) + ". Use " + expected + ".")
-          }
-        }
-        check("address", hub.address, regex_search(tostring(hub.address), address), "IP:PORT or unix@/PATH")
-        if not hasPrefix(tostring(hub.address), "unix@") {
-          parts := split(tostring(hub.address), ":")
-          port := toint(parts[len(parts) - 1])
-          check("address", hub.address, port >= 1 and port <= 65535, "a port from 1 to 65535")
-        }
-        check("timeout", hub.timeout, IsDuration(tostring(hub.timeout)), "a duration such as 500ms")
-        check("message", hub.message, regex_search(tostring(hub.message), name), "the name of an SPOE message")
-        check("defaultPolicy", hub.defaultPolicy, policies contains tostring(hub.defaultPolicy), "a key of policies")
-        isFrameSize := isdigit(tostring(hub.maxFrameSize)) and toint(hub.maxFrameSize) >= 4096
-        check("maxFrameSize", hub.maxFrameSize, isFrameSize, "a number of bytes, at least 4096")
-        check("extraArgs", hub.extraArgs, regex_search(toJSON(hub.extraArgs), `^"[^\\]*"$`), "NAME=SAMPLE on one line")
-        checkLargeBodies := func(value any) {
-          check("largeBodies", value, value == "truncate" or value == "reject", "truncate or reject")
-        }
-        checkLargeBodies(hub.largeBodies)
-        for policy in policies {
-          checkLargeBodies(merge(hub, hub.policies[policy]).largeBodies)
-          check("policies", policy, regex_search(policy, name), "letters, digits, dots, dashes and underscores")
-          for key in []string{"failOpen", "inspectBody"} {
-            value := merge(hub, hub.policies[policy])[key]
-            check(key, value, regex_search(toJSON(value), `^(true|false)$`), "true or false")
-          }
-        }
-        for key, policy := range hub.routes {
-          expected := "* or a key such as ingress/NAMESPACE or httproute/NAMESPACE/NAME"
-          check("routes", key, regex_search(key, routeKey), expected)
-          check("routes", policy, policy == "" or policies contains tostring(policy), `a key of policies, or ""`)
-        }
-        for file, content := range hub.files {
-          text, isText := content.(string)
-          check("files", file, isText and regex_search(file, name), "a plain file name with a string as its content")
-          _ = fileRegistry.Register("file", "spoa-hub-" + file, trimSuffix(text, "\n") + "\n", false)
-        }
-      -%%}

@@ -62,11 +62,12 @@ templateSnippets:
       {%- import "util-gateway" for Problem -%}
       {%- import "util-outdated-copies" for DescribeOutdatedCopy, UnenforcedSettings -%}
       {%- import "util-restricting-settings" for ClosesRoute -%}
+      {%- import "util-route-policy-records" for RoutePolicy -%}
       {%%-
         for setting in UnenforcedSettings(policy.guards) {
           message := "spec." + extraContext.annotationSettings[setting].field + ": " + DescribeOutdatedCopy(setting)
           if ClosesRoute(setting) {
-            policy["unresolved"] = Problem("OutdatedSnippet", message)
+            policy.unresolved = Problem("OutdatedSnippet", message)
             break
           }
           recordEvent(item, "OutdatedSnippet", message + ". It is ignored.")

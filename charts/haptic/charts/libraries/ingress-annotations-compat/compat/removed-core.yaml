@@ -15,3 +15,6 @@ templatingSettings:
       annotation-unread-guards: util-unread-ingress-guards
       annotation-unused-option: util-option-checks
       route-authorization-conflict: util-authorization-conflict
+      route-policy-add-guards: util-add-policy-guards
+      route-policy-apply-sections: util-apply-policy-sections
+      route-policy-reject-annotations: util-policy-bypasses

@@ -2,7 +2,7 @@
 #
 # 1. levels.yaml finds them, from the Gateway's down to the one that the rule's filter names.
 # 2. If one is invalid or does not fit the rule (conflicts.yaml), the rule answers 503.
-# 3. The guards of all others add up.
+# 3. The guards of all others add up (rule-guards.yaml).
 # 4. Each other section, such as `cache`, comes from the most specific policy that has it (sections.yaml).
 requires: [gatewayClasses, gateways, referenceGrants, routePolicies]
 templateSnippets:
@@ -10,148 +10,128 @@ templateSnippets:
   # Inherits: policyContext
   rule-policies-500-apply:
     template: |
+      {%- import "util-apply-policies" for ApplyPolicies -%}
+      {%- ApplyPolicies(policyContext) -%}
+
+  util-apply-policies:
+    template: |
+      {%- import "util-add-policy-guards" for AddPolicyGuards -%}
       {%- import "util-annotation-records" for Annotations -%}
+      {%- import "util-apply-policy-sections" for ApplySections -%}
       {%- import "util-find-policy-levels" for FindLevels -%}
       {%- import "util-gateway" for ObjectKey, Problem -%}
       {%- import "util-gateway-backends" for IsStreamRoute -%}
       {%- import "util-gateway-records" -%}
+      {%- import "util-policy-context" for PolicyContext -%}
       {%- import "util-route-features" for HasGuardThat -%}
       {%- import "util-route-policy-conflicts" for FindHTTPConflict, RestrictToStream -%}
-      {%- import "util-route-policy-levels" for LoadPolicies, TargetsRoute -%}
+      {%- import "util-route-policy-levels" for LoadPolicies, PolicyLevels, TargetsRoute -%}
+      {%- import "util-route-policy-records" for RoutePolicy -%}
       {%- import "util-route-policy-targets" for ReportClosed -%}
-      {%%-
-        attachment, rule, options := policyContext.Attachment, policyContext.Rule, policyContext.Options
-        object, draft, rulePolicies := attachment.Route, policyContext.Draft, policyContext.Policies
-        a, annotations := policyContext.Annotations, policyContext.Annotations.settings
-        levels := FindLevels(policyContext)
-        policies := LoadPolicies(levels)
-
-        // One policy may limit the consumers that another policy or an annotation identifies.
-        hasConsumer := HasGuardThat(annotations, "identifiesConsumer")
-        for policy in policies {
-          hasConsumer = hasConsumer or HasGuardThat(policy.guards, "identifiesConsumer")
+      {%%
+        // The policies of one rule, while they are applied.
+        type ruleState struct {
+          Context *PolicyContext
+          Levels *PolicyLevels
+          Policies []RoutePolicy
+          // One policy may limit the consumers that another policy or an annotation identifies.
+          HasConsumer bool
+          // For the route's status: the first missing reference, and the problem of a policy that targets this rule.
+          FirstUnresolved Fault
+          RuleProblem string
         }
 
         // Why the rule cannot have the policy, or "".
-        findProblem := func(policy map[string]any) string {
+        var findProblem = func(state *ruleState, policy RoutePolicy) string {
+          route := state.Context.Attachment.Route
           if policy.problem and not policy.isWaiting {
-            return tostring(policy.problem.message)
+            return policy.problem.message
           }
-          if IsStreamRoute(object) {
-            return RestrictToStream(policy, object, levels, policies)
+          if IsStreamRoute(route) {
+            return RestrictToStream(policy, route, state.Levels, state.Policies)
           }
-          return FindHTTPConflict(policy, object, levels, hasConsumer, rulePolicies.ConcurrencyLimits)
+          usedCounters := state.Context.Policies.ConcurrencyLimits
+          return FindHTTPConflict(policy, route, state.Levels, state.HasConsumer, usedCounters)
         }
 
-        // For the route's status: the first missing reference, and the problem of a policy that targets this rule.
-        var firstUnresolved any
-        ruleProblem := ""
+        // A missing object may be applied next, so admission only warns of a new route. An edit could close one that
+        // works.
+        var mayWait = func(route RouteObject) bool {
+          stored := renderSubject.stored
+          return renderSubject.mode == "admission" and (isNil(stored) or toJSON(stored.spec) == toJSON(route.spec))
+        }
 
-        failClosed := func(policy map[string]any, cause string) {
+        // Makes the rule answer 503, and reports that in the way that fits the policy's level.
+        var failClosed = func(state *ruleState, policy RoutePolicy, cause string) {
+          route, draft, levels := state.Context.Attachment.Route, state.Context.Draft, state.Levels
           problem := "HAProxyRoutePolicy " + policy.id + ": " + cause
           isFromFilter := levels.Filter contains policy.id
           isOwnProblem := policy.problem and cause == policy.problem.message
           // An invalid policy reports itself. A valid one learns only here that it does not fit.
           if not isOwnProblem {
-            ReportClosed(policy.id, object, cause)
+            ReportClosed(policy.id, route, cause)
             // Admission then denies the policy. A Gateway's is exempt, or any tenant's route could block it.
             if isFromFilter or TargetsRoute(levels, policy) {
-              shared.Publish("route-policy-conflicts/" + policy.id, ObjectKey(object), problem)
+              shared.Publish("route-policy-conflicts/" + policy.id, ObjectKey(route), problem)
             }
           }
-          if policy.unresolved and not firstUnresolved {
-            firstUnresolved = Problem(policy.unresolved.reason, problem)
+          if policy.unresolved and not state.FirstUnresolved {
+            state.FirstUnresolved = Problem(policy.unresolved.reason, problem)
           }
-          mayWait := isFromFilter and isOwnProblem and policy.isWaiting and renderSubject.mode == "admission"
-          if mayWait and (isNil(renderSubject.stored) or toJSON(renderSubject.stored.spec) == toJSON(object.spec)) {
-            // The missing object may be applied next, so a new route only gets a warning. An edit could close one
-            // that works.
+          switch {
+          case isFromFilter and isOwnProblem and policy.isWaiting and mayWait(route):
             draft.Closed, draft.Invalid, draft.Unresolved = true, "", nil
-          } else if isFromFilter {
-            draft.Invalid = problem
-            draft.Unresolved = policy.unresolved
-          } else if levels.Rule contains policy.id {
-            ruleProblem = problem
-            recordEvent(object, "InvalidRoutePolicy", problem + ". The rule " + rule.name + " returns 503.", "error")
-          } else {
+          case isFromFilter:
+            draft.Invalid, draft.Unresolved = problem, policy.unresolved
+          case levels.Rule contains policy.id:
+            state.RuleProblem = problem
+            effect := ". The rule " + state.Context.Rule.name + " returns 503."
+            recordEvent(route, "InvalidRoutePolicy", problem + effect, "error")
+          default:
             draft.Closed = true
-            recordEvent(object, "InvalidRoutePolicy", problem + ". The route returns 503.", "error")
+            recordEvent(route, "InvalidRoutePolicy", problem + ". The route returns 503.", "error")
           }
         }
 
-        applied := map[string]any{}
-        for policy in policies {
-          if cause := findProblem(policy); cause != "" {
-            failClosed(policy, cause)
-            continue
+        // Adds the guards of each usable policy, and returns those policies by id.
+        var applyGuards = func(state *ruleState) map[string]RoutePolicy {
+          applied, draft := map[string]RoutePolicy{}, state.Context.Draft
+          for policy in state.Policies {
+            if cause := findProblem(state, policy); cause != "" {
+              failClosed(state, policy, cause)
+              continue
+            }
+            // The sections of a waiting policy count too. Governance rules must judge them before the rule opens.
+            applied[policy.id] = policy
+            if policy.isWaiting {
+              failClosed(state, policy, policy.problem.message)
+              continue
+            }
+            AddPolicyGuards(state.Context, state.Levels, policy)
+            state.Context.Policies.HasConsumer = state.HasConsumer
+            // A rule whose filter names a policy is invalid until that policy is applied.
+            if state.Levels.Filter contains policy.id {
+              draft.Invalid, draft.Unresolved = "", nil
+            }
           }
-          // The sections of a waiting policy count too. Governance rules must judge them before the rule opens.
-          applied[policy.id] = policy
-          if policy.isWaiting {
-            failClosed(policy, policy.problem.message)
-            continue
-          }
-          _ = render "route-policy-add-guards" inherit_context
-          // A rule whose filter names a policy is invalid until that policy is applied.
-          if levels.Filter contains policy.id {
-            draft.Invalid = ""
-            draft.Unresolved = nil
-          }
+          return applied
         }
 
-        draft.Unresolved = fallback(draft.Unresolved, firstUnresolved)
-        // An invalid rule leaves its route accepted. But admission would deny the route, which cannot fix the policy.
-        if ruleProblem != "" and renderSubject.mode == "admission" {
-          draft.Closed = true
-        } else if draft.Invalid == "" {
-          draft.Invalid = ruleProblem
+        var ApplyPolicies = func(context *PolicyContext) {
+          levels, draft := FindLevels(context), context.Draft
+          state := &ruleState{Context: context, Levels: levels, Policies: LoadPolicies(levels)}
+          state.HasConsumer = HasGuardThat(context.Annotations.settings, "identifiesConsumer")
+          for policy in state.Policies {
+            state.HasConsumer = state.HasConsumer or HasGuardThat(policy.guards, "identifiesConsumer")
+          }
+          applied := applyGuards(state)
+          draft.Unresolved = fallback(draft.Unresolved, state.FirstUnresolved)
+          // An invalid rule leaves its route accepted. But admission would deny the route, which cannot fix the policy.
+          if state.RuleProblem != "" and renderSubject.mode == "admission" {
+            draft.Closed = true
+          } else if draft.Invalid == "" {
+            draft.Invalid = state.RuleProblem
+          }
+          ApplySections(context, levels, applied)
         }
-        _ = render "route-policy-apply-sections" inherit_context
-      -%%}
-
-  # Adds the guards of one `policy` to those of the less specific policies.
-  # Inherits: draft, hasConsumer, levels, object, options, policy, rulePolicies
-  route-policy-add-guards:
-    template: |
-      {%- import "util-guard-origins" for FromListener, FromRoute, NoteGuardOrigin, WAFGuard -%}
-      {%- import "util-route-features" for HasGuardThat -%}
-      {%- import "util-route-policy-guards" for BuildPolicyGuards, PolicyGuards -%}
-      {%- import "util-route-policy-levels" for TargetsParent -%}
-      {%%-
-        // All rules of the route share `options`, so the steps are built once.
-        cacheKey := "policy " + policy.id
-        if isNil(options[cacheKey]) {
-          options[cacheKey] = []PolicyGuards{BuildPolicyGuards(policy, object)}
-        }
-        built := options[cacheKey].([]PolicyGuards)[0]
-        draft.FirstSteps += built.Addresses
-        draft.Closed = draft.Closed or built.Closed
-        rulePolicies.Guards += built.Steps
-        rulePolicies.ConsumerLimits += built.ConsumerLimits
-        rulePolicies.Authenticates = rulePolicies.Authenticates or HasGuardThat(policy.guards, "authenticates")
-        rulePolicies.HasConsumer = hasConsumer
-        if (policy.guards or policy.waf) and TargetsParent(levels, policy) {
-          rulePolicies.Inherited = append(rulePolicies.Inherited, policy.id)
-        }
-        if policy.guards["rate-limit-connections"] {
-          rulePolicies.ConcurrencyLimits++
-        }
-        if path := policy.document.path; path {
-          draft.Documents = append(draft.Documents, path)
-        }
-        if policy.waf {
-          rulePolicies.WAFs = append(rulePolicies.WAFs, policy.waf)
-        }
-
-        // The check for takeovers needs to know where each guard is attached.
-        // A fixed response becomes a step later, from a setting that has the policy as its layer.
-        steps := "HAProxyRoutePolicy " + policy.id + "!" + built.Addresses + built.Steps + built.ConsumerLimits
-        if policy.waf {
-          steps += WAFGuard
-        }
-        if not TargetsParent(levels, policy) {
-          NoteGuardOrigin(steps, FromRoute)
-        } else if levels.Gateway not contains policy.id {
-          NoteGuardOrigin(steps, FromListener)
-        }
-      -%%}
+      %%}

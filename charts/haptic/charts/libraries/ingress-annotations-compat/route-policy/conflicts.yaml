@@ -3,18 +3,22 @@ templateSnippets:
   util-route-policy-conflicts:
     requires: [gatewayClasses, gateways, referenceGrants, routePolicies]
     template: |
+      {%- import "util-annotation-records" for Origin -%}
       {%- import "util-concurrency-limits" for ConcurrencyCounters -%}
+      {%- import "util-object-records" for KubeObject -%}
       {%- import "util-route-features" for ActiveGuards, AppliesTo, FeatureOf -%}
       {%- import "util-route-policy-levels" for PolicyLevels, TargetsRoute -%}
+      {%- import "util-route-policy-records" for RoutePolicy -%}
       {%- import "util-route-policy-streams" for IsStreamSection, StreamCounterpart -%}
       {%%
         // Why a rule of an HTTPRoute or GRPCRoute cannot have this policy, or "".
         var FindHTTPConflict = func(
-          policy any, route any, levels *PolicyLevels, hasConsumer bool, usedCounters int,
+          policy RoutePolicy, route KubeObject, levels *PolicyLevels, hasConsumer bool, usedCounters int,
         ) string {
           s := policy.guards
+          isFromFilter := levels.Filter contains policy.id
           switch {
-          case route.kind == "GRPCRoute" and policy.sections.cache["cache-enable"] and levels.Filter contains policy.id:
+          case route.kind == "GRPCRoute" and policy.sections.cache["cache-enable"] and isFromFilter:
             return "cache cannot be used on a GRPCRoute"
           case s["rate-limit-key"] == "consumer" and not hasConsumer:
             return "spec.rateLimit.key is consumer, but no step of the rule identifies one. Add spec.authentication"
@@ -25,7 +29,7 @@ templateSnippets:
         }
 
         // A Gateway's policy is meant for other routes too, so its unused fields are not reported.
-        var ReportSkippedField = func(policy any, route any, levels *PolicyLevels, field string) {
+        var ReportSkippedField = func(policy RoutePolicy, route KubeObject, levels *PolicyLevels, field string) {
           if TargetsRoute(levels, policy) {
             const format = "HAProxyRoutePolicy %s: spec.%s has no effect on a %s. Remove the field or the target."
             recordEvent(route, "UnsupportedField", sprintf(format, policy.id, field, route.kind))
@@ -34,7 +38,7 @@ templateSnippets:
 
         // A backend field looks as if it covered every route, so even a Gateway's is reported, unless one of the rule's
         // `policies` has its counterpart for TCP.
-        var reportHTTPOnly = func(policy any, route any, policies []map[string]any, section string) {
+        var reportHTTPOnly = func(policy RoutePolicy, route KubeObject, policies []RoutePolicy, section string) {
           counterpart := StreamCounterpart(section)
           if policies | filter(each => not isNil(each.sections[counterpart])) {
             return
@@ -49,12 +53,12 @@ templateSnippets:
 
         // Removes from `policy` what a TLSRoute or TCPRoute skips. Returns why the route cannot have the policy, or "".
         var RestrictToStream = func(
-          policy map[string]any, route any, levels *PolicyLevels, policies []map[string]any,
+          policy RoutePolicy, route KubeObject, levels *PolicyLevels, policies []RoutePolicy,
         ) string {
           guards := map[string]any{}
           unenforceable := []string{}
           for name in ActiveGuards(policy.guards) {
-            entry := extraContext.annotationSettings[name]
+            var entry Origin = extraContext.annotationSettings[name]
             if AppliesTo(entry, route.kind) {
               guards[name] = policy.guards[name]
             } else if FeatureOf(entry).skipsStreams {
@@ -80,8 +84,7 @@ templateSnippets:
               ReportSkippedField(policy, route, levels, section)
             }
           }
-          policy["guards"] = guards
-          policy["sections"] = sections
+          policy.guards, policy.sections = guards, sections
           return ""
         }
       %%}

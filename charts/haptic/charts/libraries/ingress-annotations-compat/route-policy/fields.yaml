@@ -1,14 +1,18 @@
+# Reads a policy's fields into settings. In the catalog, a setting's `field` is its path in the spec.
 templateSnippets:
-  # Reads a policy's fields into the settings that name them in the catalog.
   util-route-policy-fields:
     template: |
+      {%- import "util-annotation-records" for Origin -%}
+      {%- import "util-annotation-value-types" for ValueType -%}
       {%- import "util-annotation-values" for MatchesType, ParseValue, RewritePair -%}
+      {%- import "util-route-policy-records" for PolicySpec -%}
       {%%
-        var invalid = func(field string, expected any) string {
-          return "spec." + field + " is invalid. Use " + tostring(expected)
+        var invalid = func(field string, expected string) string {
+          return "spec." + field + " is invalid. Use " + expected
         }
 
-        // For a type with members. The functions below return the value, or else the problem.
+        // These four return the value that an annotation would give, or else the problem.
+        // This one is for a type with members.
         var readObject = func(typeName string, field string, object any) (any, string) {
           for name, member := range extraContext.annotationTypes[typeName].members {
             if not MatchesType(member, tostring(object[name])) {
@@ -39,55 +43,56 @@ templateSnippets:
           return object, ""
         }
 
-        var readList = func(entry map[string]any, field string, items []any) (any, string) {
-          typeName, values := tostring(entry["type"]), []any{}
+        // One item of a list can give several values.
+        var readItem = func(entry Origin, field string, given any) ([]any, string) {
+          typeName, text := tostring(entry["type"]), ""
+          // Stored policies may have further pairs before the claim's name, as in "sub:X-User, role".
+          const claimAfterPairs = `^(\w[-.\w]*:\w[-.\w]*,\s*)+\w[-.\w]*$`
+          hasMembers := len(keys(extraContext.annotationTypes[typeName].members)) > 0
+          switch {
+          case typeName == "claims" and regex_search(tostring(given.claim), claimAfterPairs):
+            text = tostring(given.claim) + ":" + tostring(given.header)
+          case hasMembers:
+            value, problem := readObject(typeName, field, given)
+            return []any{value}, problem
+          // A claim's name may contain the separators, so only the token tells whether an item is one name.
+          case typeName == "claim-names":
+            return []any{tostring(given)}, ""
+          // Stored policies may have several values in one item, such as "GET, POST".
+          default:
+            text = tostring(entry.fieldPrefix) + tostring(given)
+          }
+          values, expected := ParseValue(entry, text)
+          if expected != "" {
+            return nil, invalid(field, expected)
+          }
+          return toSlice(values), ""
+        }
+
+        var readList = func(entry Origin, field string, items []any) (any, string) {
+          values := []any{}
           for position, each := range items {
-            itemField := sprintf("%s[%d]", field, position)
-            // Stored policies may have further pairs before the claim's name, as in "sub:X-User, role".
-            if typeName == "claims" and regex_search(tostring(each.claim), `^(\w[-.\w]*:\w[-.\w]*,\s*)+\w[-.\w]*$`) {
-              pairs, expected := ParseValue(entry, tostring(each.claim) + ":" + tostring(each.header))
-              if expected != "" {
-                return nil, invalid(itemField, expected)
-              }
-              values = append(values, toSlice(pairs)...)
-              continue
+            ofItem, problem := readItem(entry, sprintf("%s[%d]", field, position), each)
+            if problem != "" {
+              return nil, problem
             }
-            if extraContext.annotationTypes[typeName].members {
-              value, problem := readObject(typeName, itemField, each)
-              if problem != "" {
-                return nil, problem
-              }
-              values = append(values, value)
-              continue
-            }
-            // A claim's name may contain the separators, so only the token tells whether an item is one name.
-            if typeName == "claim-names" {
-              values = append(values, tostring(each))
-              continue
-            }
-            // Stored policies may have several values in one item, such as "GET, POST".
-            parsed, expected := ParseValue(entry, tostring(entry.fieldPrefix) + tostring(each))
-            if expected != "" {
-              return nil, invalid(itemField, expected)
-            }
-            values = append(values, toSlice(parsed)...)
+            values = append(values, ofItem...)
           }
           return values, ""
         }
 
-        var readField = func(entry map[string]any, namespace string, given any) (any, string) {
-          field, kind := tostring(entry.field), extraContext.annotationTypes[tostring(entry["type"])]
+        var readField = func(entry Origin, namespace string, given any) (any, string) {
+          field := tostring(entry.field)
+          var valueType ValueType = extraContext.annotationTypes[tostring(entry["type"])]
           switch {
           case not isNil(entry.fieldValue):
             return entry.fieldValue, ""
-          case kind.separator and not toSlice(given):
+          case valueType.separator and not toSlice(given):
             return nil, invalid(field, "a list with at least one item")
-          case not isNil(kind.separator):
-            value, problem := readList(entry, field, toSlice(given))
-            return value, problem
-          case not isNil(kind.members):
-            value, problem := readObject(entry["type"], field, given)
-            return value, problem
+          case not isNil(valueType.separator):
+            return readList(entry, field, toSlice(given))
+          case not isNil(valueType.members):
+            return readObject(entry["type"], field, given)
           case entry["type"] == "reference" and tostring(given) contains "/":
             return nil, invalid(field, "a name in the policy's namespace")
           }
@@ -103,24 +108,26 @@ templateSnippets:
 
         // Returns the settings by section, or else the problem. The settings of features with a guard are in the
         // section "guards". Any other section is inherited or replaced as a whole.
-        var ReadSections = func(namespace string, spec any) (map[string]any, string) {
-          sections, isGuard, given := map[string]any{}, map[string]bool{}, map[string]any{}
+        var ReadSections = func(namespace string, spec PolicySpec) (map[string]any, string) {
+          isGuardFeature, given := map[string]bool{}, map[string]any{}
           for setting, entry := range extraContext.annotationSettings {
             if entry.guard and not entry.section {
-              isGuard[tostring(entry.feature)] = true
+              isGuardFeature[tostring(entry.feature)] = true
             }
             if entry.field {
               given[setting] = dig(spec, split(entry.field, ".")...)
             }
           }
+          sections := map[string]any{}
           for setting in keys(given) | reject(name => isNil(given[name])) {
-            entry := extraContext.annotationSettings[setting]
+            var entry Origin = extraContext.annotationSettings[setting]
             value, problem := readField(entry, namespace, given[setting])
             if problem != "" {
               return nil, problem
             }
+            // By default, the section is the first name of the path, or the first two below `backend`.
             section := tostring(entry.section | fallback(regexp(`^(backend\.)?\w+`).Find(entry.field)))
-            if isGuard[tostring(entry.feature)] {
+            if isGuardFeature[tostring(entry.feature)] {
               section = "guards"
             }
             sections[section] = entry.defaults | merge(sections[section]) | merge(map[string]any{setting: value})
@@ -128,46 +135,3 @@ templateSnippets:
           return sections, ""
         }
       %%}
-
-  util-route-policy-checks:
-    template: |
-      {%%
-        // Why fields that are valid on their own cannot be combined, or "". Each route-policy-check-* snippet sees
-        // `spec` and the settings `s` of its guards, and calls `report`.
-        var CombinationError = func(spec any, s any) string {
-          if not (keys(spec) | filter(name => name != "targetRefs")) {
-            return "spec has no settings. Add one or delete the policy"
-          }
-          problems := []string{}
-          report := func(problem string) {
-            problems = append(problems, problem)
-          }
-          _ = render_glob "route-policy-check-*" inherit_context
-          return append(problems, "")[0]
-        }
-      %%}
-
-  # Inherits: report, s, spec
-  route-policy-check-200-authentication:
-    template: |
-      {%- import "util-route-features" for HasGuardThat -%}
-      {%%-
-        authentication := spec.authentication
-        if authentication and not HasGuardThat(s, "authenticates") {
-          report("spec.authentication needs oidc, basic, apiKey or jwt, with providers, a secretRef or jwksURL")
-        }
-        // A header that carries an identity must not replace a credential or another identity.
-        taken := []string{"host", "authorization", "proxy-authorization", "cookie"}
-        names := toStringSlice(map_extract(toSlice(authentication.jwt.forwardClaims), "header"))
-        if key := authentication.apiKey; key {
-          taken = append(taken, toLower(fallback(key.header, "X-API-Key")))
-          names = append(names, tostring(key.consumerHeader))
-        }
-        for name in names | filter(each => each != "") {
-          normalized := replace(toLower(name), "_", "-")
-          if taken contains normalized {
-            report("spec.authentication cannot send an identity in the header " + name + ". Use a header of its own")
-          }
-          taken = append(taken, normalized)
-        }
-      -%%}

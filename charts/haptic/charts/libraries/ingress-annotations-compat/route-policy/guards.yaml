@@ -1,3 +1,4 @@
+# Builds the steps of one policy's guards, with the same snippets as for annotations.
 templateSnippets:
   # Publishes the networks of `setting` in the policy `id`, and returns the list's id.
   route-data-500-policy-networks:
@@ -13,11 +14,14 @@ templateSnippets:
   util-route-policy-guards:
     template: |
       {%- import "util-address-lists" for AddressList -%}
+      {%- import "util-annotation-records" for Annotations, Origin -%}
       {%- import "util-names" for AgeRank -%}
+      {%- import "util-object-records" for KubeObject -%}
       {%- import "util-route-authorization" for Authorize -%}
       {%- import "util-route-backends" for DocumentStep -%}
       {%- import "util-route-features" for HasGuardThat -%}
       {%- import "util-route-guards" for AuthenticationChecks, CountsConsumers, Guard, LimitGuards, RequestGuards -%}
+      {%- import "util-route-policy-records" for RoutePolicy -%}
       {%%
         type PolicyGuards struct {
           // The address lists, which run before CORS, and the other guards.
@@ -28,7 +32,8 @@ templateSnippets:
           Closed bool
         }
 
-        var hasOtherGuards = func() bool {
+        // Whether a user has added or replaced a route-guard-* snippet.
+        var hasUserGuards = func() bool {
           if glob_match(replacedSnippets, "route-guard-*") {
             return true
           }
@@ -36,36 +41,52 @@ templateSnippets:
           return len(glob_match(templateSnippets, "route-guard-*") | reject(each => bundled contains each)) > 0
         }
 
-        // In a published policy, a list of networks is just true. This restores those of `s` if a guard may read them.
-        var contextOf = func(policy map[string]any, object any, s map[string]any) map[string]any {
-          source, sources, cache := "HAProxyRoutePolicy " + policy.id, map[string]any{}, map[string]any{}
+        // Presents the policy's settings `s` as annotations of `object`, with the ids of its address lists cached.
+        // In a published policy, such a list is just true. This restores it in `s` if a user's guard may read it.
+        var asAnnotations = func(policy RoutePolicy, object KubeObject, s map[string]any) Annotations {
+          layer := "HAProxyRoutePolicy " + policy.id
+          sources, cache := map[string]Origin{}, map[string]any{}
           for setting in keys(s) {
-            entry := extraContext.annotationSettings[setting]
-            sources[setting] = map[string]any{"key": "spec." + entry.field, "layer": source, "security": true}
-            if entry["type"] == "networks" and toJSON(s[setting]) == "true" {
-              reference := map[string]any{"id": policy.id, "setting": setting}
-              cache[setting] = shared.Call("route-data-500-policy-networks", reference)
-              // The bundled guards need only the id.
-              if hasOtherGuards() {
-                s[setting], _ = shared.Select("route-inputs", "route-policy-networks", policy.id + " " + setting)
-              }
-            } else if entry["type"] == "networks" {
-              cache[setting] = AddressList(setting + " " + source, toStringSlice(s[setting]))
+            var entry Origin = extraContext.annotationSettings[setting]
+            sources[setting] = Origin{key: "spec." + entry.field, layer: layer, security: true}
+            if entry["type"] != "networks" {
+              continue
+            }
+            if isPublished, _ := s[setting].(bool); not isPublished {
+              cache[setting] = AddressList(setting + " " + layer, toStringSlice(s[setting]))
+              continue
+            }
+            list := map[string]any{"id": policy.id, "setting": setting}
+            cache[setting] = shared.Call("route-data-500-policy-networks", list)
+            if hasUserGuards() {
+              s[setting], _ = shared.Select("route-inputs", "route-policy-networks", policy.id + " " + setting)
             }
           }
-          a := map[string]any{"object": object, "kind": object.kind}
-          return merge(a, map[string]any{"settings": merge(s, nil), "sources": sources, "cache": cache})
+          return Annotations{object: object, kind: object.kind, settings: merge(s, nil), sources: sources, cache: cache}
+        }
+
+        // Removes the address lists from `s` and returns them. With satisfy: any, the allow list stays, because it is
+        // one of the ways to authenticate.
+        var takeAddressLists = func(s map[string]any) map[string]any {
+          lists := map[string]any{}
+          for setting in keys(s) | filter(each => hasSuffix(each, "-source-range")) {
+            if s.satisfy != "any" or setting == "denylist-source-range" {
+              lists[setting] = s[setting]
+              delete(s, setting)
+            }
+          }
+          return lists
         }
 
         // `object` gets the Events, and owns the credentials that the guards publish.
-        var BuildPolicyGuards = func(policy map[string]any, object any) PolicyGuards {
+        var BuildPolicyGuards = func(policy RoutePolicy, object KubeObject) PolicyGuards {
           s, built := merge(policy.guards, nil), PolicyGuards{}
           if s["rate-limit-requests"] {
             // An algorithm makes the limit a shared one.
             s["rate-limit-algorithm"] = fallback(s["rate-limit-algorithm"], "token-bucket")
           }
           guard := Guard{
-            Context: contextOf(policy, object, s),
+            Context: asAnnotations(policy, object, s),
             Namespace: split(policy.id, "/")[0],
             Rank: AgeRank(object),
             Scope: policy.id,
@@ -74,14 +95,7 @@ templateSnippets:
             HasConsumer: true,
           }
 
-          // With satisfy: any, the allow list is one of the ways to authenticate.
-          guard.Settings = map[string]any{}
-          for setting in keys(s) | filter(each => hasSuffix(each, "-source-range")) {
-            if s.satisfy != "any" or setting == "denylist-source-range" {
-              guard.Settings[setting] = s[setting]
-              delete(s, setting)
-            }
-          }
+          guard.Settings = takeAddressLists(s)
           if guard.Settings {
             built.Addresses = RequestGuards(guard) + Authorize(guard.Context, guard.Settings, "")
           }
@@ -92,6 +106,7 @@ templateSnippets:
             guard.Settings = s
             request, limits := RequestGuards(guard), LimitGuards(guard)
             authorization := Authorize(guard.Context, s, AuthenticationChecks(guard))
+            // A limit by consumer follows the authentication that identifies the consumer.
             switch {
             case not CountsConsumers(guard):
               built.Steps += request + limits + authorization
@@ -105,37 +120,3 @@ templateSnippets:
           return built
         }
       %%}
-
-  # After CORS, and before the first annotation that could answer another request.
-  # Inherits: a, rulePolicies, s
-  annotation-policy-190-route-policies:
-    template: |
-      {%%-
-        if rulePolicies.Inherited or rulePolicies.ConcurrencyLimits > 0 {
-          _ = render "route-policy-reject-annotations" inherit_context
-        }
-        show rulePolicies.Guards
-      -%%}
-
-  # A route could bypass the guards of a policy with these annotations.
-  # Inherits: a, rulePolicies, s
-  route-policy-reject-annotations:
-    template: |
-      {%- import "util-annotations" for Invalid -%}
-      {%- import "util-concurrency-limits" for ConcurrencyCounters -%}
-      {%- import "util-route-policy-targets" for ReportClosed -%}
-      {%%-
-        closeFor := func(setting string, problem string) {
-          for id in rulePolicies.Inherited {
-            ReportClosed(id, a.object, "it has the annotation " + a.sources[setting].key)
-          }
-          Invalid(a, setting, problem)
-        }
-        // The header replaces the client's address for all steps.
-        if rulePolicies.Inherited and s["src-ip-header"] and not a.sources["src-ip-header"].layer {
-          closeFor("src-ip-header", "an HAProxyRoutePolicy protects the Gateway. Set it on the Gateway instead")
-        }
-        if rulePolicies.ConcurrencyLimits == len(ConcurrencyCounters) and s["rate-limit-connections"] {
-          closeFor("rate-limit-connections", "too many policies already limit concurrent requests. Remove one")
-        }
-      -%%}

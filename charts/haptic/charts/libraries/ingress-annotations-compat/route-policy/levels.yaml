@@ -3,6 +3,7 @@ requires: [gatewayClasses, gateways, referenceGrants, routePolicies]
 templateSnippets:
   util-route-policy-levels:
     template: |
+      {%- import "util-route-policy-records" for RoutePolicy -%}
       {%%
         // The ids of the policies at each level, oldest first. A policy with several targets can be at several levels.
         type PolicyLevels struct {
@@ -18,18 +19,19 @@ templateSnippets:
         }
 
         // Whether the policy targets something that the route attaches to, and so is meant for other routes too.
-        var TargetsParent = func(levels *PolicyLevels, policy any) bool {
+        var TargetsParent = func(levels *PolicyLevels, policy RoutePolicy) bool {
           id := policy.id
           return levels.Gateway contains id or levels.ListenerSet contains id or levels.Listener contains id
         }
 
-        var TargetsRoute = func(levels *PolicyLevels, policy any) bool {
+        // Whether the policy targets the route or its rule.
+        var TargetsRoute = func(levels *PolicyLevels, policy RoutePolicy) bool {
           return levels.Route contains policy.id or levels.Rule contains policy.id
         }
 
         // Returns copies, which the rule may change, in the order in which their guards run.
-        var LoadPolicies = func(levels *PolicyLevels) []map[string]any {
-          policies := []map[string]any{}
+        var LoadPolicies = func(levels *PolicyLevels) []RoutePolicy {
+          policies := []RoutePolicy{}
           for id in unique(LeastSpecificFirst(levels) | flat_map(level => level)) {
             if policy, exists := shared.Select("route-inputs", "route-policies", id); exists {
               policies = append(policies, merge(policy, nil))
@@ -46,30 +48,34 @@ templateSnippets:
       {%- import "util-gateway-records" -%}
       {%- import "util-policy-context" for PolicyContext -%}
       {%- import "util-route-policy-levels" for PolicyLevels -%}
+      {%- import "util-route-policy-records" for PolicyTarget -%}
       {%- import "util-route-policy-targets" for MayProtect, TargetingPolicies -%}
       {%%
-        // Closes the draft if a guard targets a missing rule or listener, since this could be the renamed one.
+        // Closes the draft if a guard targets a listener that the ListenerSet lacks.
+        var closeIfListenerIsMissing = func(context *PolicyContext, listenerSet string) {
+          var targets []PolicyTarget = shared.SelectValues("route-inputs", "route-policies-of/" + listenerSet)
+          for target in targets {
+            if target.section == "" or target.hasMoved {
+              continue
+            }
+            parent, _ := SelectListeners(listenerSet, ParentRef{sectionName: target.section}, nil)
+            if (parent.listeners | map(each => each.name)) contains target.section {
+              continue
+            }
+            if policy, _ := shared.Select("route-inputs", "route-policies", target.id); MayProtect(policy) {
+              context.Draft.Closed = true
+              const format = "HAProxyRoutePolicy %s protects the listener %q, which is missing."
+              const fix = " The ListenerSet returns 503 until a listener's name and the policy's sectionName agree."
+              problem := sprintf(format, target.id, target.section)
+              recordEvent(context.Attachment.Route, "InvalidRoutePolicy", problem + fix, "error")
+            }
+          }
+        }
+
+        // Also closes the draft if a guard targets a missing rule or listener, since this could be the renamed one.
         var FindLevels = func(context *PolicyContext) *PolicyLevels {
           attachment, object, rule, draft := context.Attachment, context.Attachment.Route, context.Rule, context.Draft
           levels := &PolicyLevels{}
-          closeIfListenerIsMissing := func(set string) {
-            for _, target := range shared.SelectValues("route-inputs", "route-policies-of/" + set) {
-              if target.section == "" or target.hasMoved {
-                continue
-              }
-              parent, _ := SelectListeners(set, ParentRef{sectionName: target.section}, nil)
-              if (parent.listeners | map(each => each.name)) contains target.section {
-                continue
-              }
-              if policy, _ := shared.Select("route-inputs", "route-policies", target.id); MayProtect(policy) {
-                draft.Closed = true
-                const format = "HAProxyRoutePolicy %s protects the listener %q, which is missing."
-                const fix = " The ListenerSet returns 503 until a listener's name and the policy's sectionName agree."
-                recordEvent(object, "InvalidRoutePolicy", sprintf(format, target.id, target.section) + fix, "error")
-              }
-            }
-          }
-
           ofRoute, ofRule := TargetingPolicies(ObjectKey(object), tostring(rule.name))
           levels.Rule = ofRule
           if draft.PolicyName != "" {
@@ -102,7 +108,7 @@ templateSnippets:
           if context.Options.lacksGuardedRule {
             draft.Closed = true
           } else if isInListenerSet {
-            closeIfListenerIsMissing(attachment.Listener.parent)
+            closeIfListenerIsMissing(context, attachment.Listener.parent)
           }
           return levels
         }

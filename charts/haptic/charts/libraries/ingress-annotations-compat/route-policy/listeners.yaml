@@ -9,15 +9,17 @@ templateSnippets:
       {%- import "util-gateway-records" -%}
       {%- import "util-route-features" for HasGuardThat -%}
       {%- import "util-route-policy-guards" for BuildPolicyGuards -%}
+      {%- import "util-route-policy-records" for RoutePolicy -%}
       {%- import "util-route-policy-targets" for ReportClosed -%}
       {%%-
         owner := attachment.Route
         id := owner.metadata.namespace + "/" + ref.name
         shared.Publish("route-policy-users/" + id, attachment.Gateway.key, attachment.Gateway.key)
-        policy, exists := shared.Select("route-inputs", "route-policies", id)
+        published, exists := shared.Select("route-inputs", "route-policies", id)
         if not exists {
           return
         }
+        var policy RoutePolicy = published
         subject := "HAProxyRoutePolicy " + id + ": "
         if policy.problem {
           chain.Unresolved = Problem("InvalidListenerFilterRef", subject + policy.problem.message)
@@ -29,15 +31,17 @@ templateSnippets:
           ReportClosed(id, owner, "listener " + attachment.Listener.name + ": " + cause)
         }
 
+        // The sections and a few guards work only on a route.
         fields := keys(policy.guards) | map(name => tostring(extraContext.annotationSettings[name].field))
         const guardsOfRoutes = `^(authentication\.oidc|rateLimit\.concurrentRequests)`
-        needRoute := append(keys(policy.sections), (fields | filter(each => regex_search(each, guardsOfRoutes)))...)
+        routeGuards := fields | filter(each => regex_search(each, guardsOfRoutes))
+        routeFields := append(keys(policy.sections), routeGuards...)
         if policy.waf {
-          needRoute = append(needRoute, "waf")
+          routeFields = append(routeFields, "waf")
         }
-        if needRoute {
+        if routeFields {
           const advice = " needs a route. Move it to a policy whose targetRefs name the listener"
-          closeListener("UnsupportedValue", "spec." + needRoute[0] + advice)
+          closeListener("UnsupportedValue", "spec." + routeFields[0] + advice)
           return
         }
         built := BuildPolicyGuards(merge(policy, nil), owner)

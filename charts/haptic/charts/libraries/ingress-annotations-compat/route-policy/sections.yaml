@@ -1,72 +1,92 @@
 # A section is a group of fields that are no guards, such as `cache` or `backend.retry`. A rule takes each section
 # whole from one policy.
 templateSnippets:
-  # `applied` has the rule's usable policies by id. Writes their sections to `draft` and `rulePolicies`.
-  # Inherits: a, applied, attachment, draft, levels, object, rule, rulePolicies
-  route-policy-apply-sections:
+  util-apply-policy-sections:
     requires: [gatewayClasses, gateways, referenceGrants, routePolicies]
     template: |
+      {%- import "util-annotation-records" for Annotations, Origin -%}
       {%- import "util-detours" for Detour -%}
       {%- import "util-error-page-steps" for ErrorPageSteps -%}
       {%- import "util-gateway-backends" for IsStreamRoute -%}
       {%- import "util-gateway-records" -%}
+      {%- import "util-policy-context" for PolicyContext -%}
       {%- import "util-route-policy-conflicts" for ReportSkippedField -%}
-      {%- import "util-route-policy-levels" for LeastSpecificFirst -%}
+      {%- import "util-route-policy-levels" for LeastSpecificFirst, PolicyLevels -%}
+      {%- import "util-route-policy-records" for RoutePolicy -%}
       {%- import "util-route-policy-streams" for IsStreamSection, StreamSettings -%}
-      {%%-
+      {%%
         // The id of each section's policy. The last assignment wins: the oldest policy of the most specific level.
-        providers := map[string]any{}
-        for _, level := range LeastSpecificFirst(levels) {
-          newestFirst := reverse(append([]string{}, level...))
-          for id in newestFirst {
-            for section in keys(applied[id].sections) {
-              providers[section] = id
+        var chooseProviders = func(levels *PolicyLevels, applied map[string]RoutePolicy) map[string]any {
+          providers := map[string]any{}
+          for _, level := range LeastSpecificFirst(levels) {
+            newestFirst := reverse(append([]string{}, level...))
+            for id in newestFirst {
+              for section in keys(applied[id].sections) {
+                providers[section] = id
+              }
             }
           }
+          return providers
         }
 
-        // The rule's own fields take precedence, and browsers accept HSTS only over HTTPS.
-        isSkippedSilently := map[string]bool{
-          "backend.retry": not isNil(rule.retry),
-          "backend.affinity": not isNil(rule.sessionPersistence),
-          "hsts": attachment.Listener.mode != "HTTPS",
-        }
-        for section, id := range providers {
-          if isSkippedSilently[section] {
-            continue
-          }
-          settings := merge(applied[id].sections[section], nil)
-          // Messages about a setting name its source.
-          sources := map[string]any{}
+        // Presents a section as annotations of the route, so that messages name the policy and its field.
+        var readSection = func(route RouteObject, policy RoutePolicy, section string) Annotations {
+          settings, sources := merge(policy.sections[section], nil), map[string]Origin{}
           for setting in keys(settings) {
-            sources[setting] = map[string]any{"key": "spec." + section, "layer": "HAProxyRoutePolicy " + id}
+            sources[setting] = Origin{key: "spec." + section, layer: "HAProxyRoutePolicy " + policy.id}
           }
-          switch {
-          case IsStreamRoute(object):
-            // RestrictToStream has left only the sections of backend.tcp.
-            owner := map[string]any{"timeoutPolicy": providers["backend.tcp.timeouts"]}
-            draft.BackendSettings = draft.BackendSettings | merge(StreamSettings(settings)) | merge(owner)
-          case IsStreamSection(section) or (section == "cache" and object.kind != "HTTPRoute"):
-            ReportSkippedField(applied[id], object, levels, section)
-          case section == "errorPages":
-            pages := map[string]any{"object": object, "settings": settings, "sources": sources}
-            policyNamespace := split(id, "/")[0]
-            firstBackend := append(toSlice(rule.backendRefs), nil)[0]
-            // These steps come last, because they follow the choice among backendRefs.
-            draft.LastSteps = ErrorPageSteps(pages, policyNamespace, firstBackend.name, Detour{Context: a})
-          default:
-            rulePolicies.Settings = merge(rulePolicies.Settings, settings)
-            rulePolicies.Sources = merge(rulePolicies.Sources, sources)
-            if hasPrefix(section, "backend.") {
-              owner := map[string]any{"timeoutPolicy": providers["backend.timeouts"], "ruleID": draft.ID}
-              draft.BackendSettings = draft.BackendSettings | merge(settings) | merge(owner)
+          return Annotations{object: route, settings: settings, sources: sources}
+        }
+
+        // These steps come last, because they follow the choice among backendRefs.
+        var addErrorPages = func(context *PolicyContext, policy RoutePolicy, pages Annotations) {
+          namespace, firstService := split(policy.id, "/")[0], ""
+          if context.Rule.backendRefs {
+            firstService = context.Rule.backendRefs[0].name
+          }
+          context.Draft.LastSteps = ErrorPageSteps(pages, namespace, firstService, Detour{Context: context.Annotations})
+        }
+
+        // Writes the sections of the `applied` policies to the context's Draft and Policies.
+        var ApplySections = func(context *PolicyContext, levels *PolicyLevels, applied map[string]RoutePolicy) {
+          route, draft, total := context.Attachment.Route, context.Draft, context.Policies
+          providers := chooseProviders(levels, applied)
+          // The rule's own fields take precedence, and browsers accept HSTS only over HTTPS.
+          isSkippedSilently := map[string]bool{
+            "backend.retry": not isNil(context.Rule.retry),
+            "backend.affinity": not isNil(context.Rule.sessionPersistence),
+            "hsts": context.Attachment.Listener.mode != "HTTPS",
+          }
+          for section, id := range providers {
+            if isSkippedSilently[section] {
+              continue
+            }
+            policy := applied[id]
+            fields := readSection(route, policy, section)
+            switch {
+            case IsStreamRoute(route):
+              // RestrictToStream has left only the sections of backend.tcp.
+              owner := map[string]any{"timeoutPolicy": providers["backend.tcp.timeouts"]}
+              draft.BackendSettings = draft.BackendSettings | merge(StreamSettings(fields.settings)) | merge(owner)
+            case IsStreamSection(section) or (section == "cache" and route.kind != "HTTPRoute"):
+              ReportSkippedField(policy, route, levels, section)
+            case section == "errorPages":
+              addErrorPages(context, policy, fields)
+            default:
+              total.Settings = merge(total.Settings, fields.settings)
+              total.Sources = merge(total.Sources, fields.sources)
+              if hasPrefix(section, "backend.") {
+                owner := map[string]any{"timeoutPolicy": providers["backend.timeouts"], "ruleID": draft.ID}
+                draft.BackendSettings = draft.BackendSettings | merge(fields.settings) | merge(owner)
+              }
+            }
+          }
+          // The default backend also stands in for a cluster IP. See kubernetes-backends/cluster-ip.yaml.
+          mayFallBack := draft.BackendSettings["service-upstream"] and extraContext.serviceUpstreamFallback
+          if id := tostring(providers["errorPages"]); id != "" and mayFallBack {
+            if reference := applied[id].sections["errorPages"]["default-backend"]; reference {
+              draft.BackendSettings["fallbackService"] = sprint(split(id, "/")[0], "/", reference)
             }
           }
         }
-        mayFallBack := draft.BackendSettings["service-upstream"] and extraContext.serviceUpstreamFallback
-        if id := tostring(providers["errorPages"]); id != "" and mayFallBack {
-          if reference := applied[id].sections["errorPages"]["default-backend"]; reference {
-            draft.BackendSettings["fallbackService"] = sprint(split(id, "/")[0], "/", reference)
-          }
-        }
-      -%%}
+      %%}

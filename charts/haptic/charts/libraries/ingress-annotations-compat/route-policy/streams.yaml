@@ -1,3 +1,4 @@
+# The sections below spec.backend.tcp, which are the only ones that a TLSRoute or TCPRoute takes.
 templateSnippets:
   util-route-policy-streams:
     template: |

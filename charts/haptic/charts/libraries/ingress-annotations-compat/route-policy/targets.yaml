@@ -1,4 +1,7 @@
+# Finds the policies whose targetRefs name an object. Its `key` is KIND/NAMESPACE/NAME, and a `section` is the name of
+# one of its listeners or rules.
 templateSnippets:
+  # Filters the targets in a Gateway, so that a route does not rerun for the policies of other listeners.
   route-data-070-listener-policies:
     incremental: {mode: function, consumes: [route-inputs]}
     template: |
@@ -9,9 +12,10 @@ templateSnippets:
 
   util-route-policy-sections:
     template: |
+      {%- import "util-route-policy-records" for PolicyTarget -%}
       {%%
         // The policies' targets in an object. Those of a Gateway's other listeners are left out.
-        var TargetsOf = func(key string, section string) []any {
+        var TargetsOf = func(key string, section string) []PolicyTarget {
           if not hasPrefix(key, "Gateway/") {
             return shared.SelectValues("route-inputs", "route-policies-of/" + key)
           }
@@ -22,37 +26,39 @@ templateSnippets:
 
   util-route-policy-targets:
     template: |
+      {%- import "util-object-records" for KubeObject -%}
+      {%- import "util-route-policy-records" for PolicyTarget, RoutePolicy -%}
       {%- import "util-route-policy-sections" for TargetsOf -%}
       {%%
         // Whether a kept policy has a successor that asks for the same kind of credentials. No client could pass both.
-        var isReplaced = func(target any, targets []any) bool {
+        var isReplaced = func(target PolicyTarget, targets []PolicyTarget) bool {
           if not target.isKept {
             return false
           }
           successors := targets | filter(each => not each.isKept and each.section == target.section)
-          methods := successors | flat_map(each => toSlice(each.methods))
-          return len(toSlice(target.methods) | filter(each => methods contains each)) > 0
+          methods := successors | flat_map(each => each.methods)
+          return len(target.methods | filter(each => methods contains each)) > 0
         }
 
         // The ids of the policies for a whole parent or route, and for one of its listeners or rules, oldest first.
         var TargetingPolicies = func(key string, section string) ([]string, []string) {
           all := TargetsOf(key, section)
           targets := all | reject(each => isReplaced(each, all)) | sort_by([]string{"age"})
-          wide := targets | filter(each => each.section == "")
-          narrow := targets | filter(each => section != "" and each.section == section)
-          return toStringSlice(map_extract(wide, "id")), toStringSlice(map_extract(narrow, "id"))
+          ofObject := targets | filter(each => each.section == "")
+          ofSection := targets | filter(each => section != "" and each.section == section)
+          return ofObject | map(each => each.id), ofSection | map(each => each.id)
         }
 
         // Whether a rule could be open without the policy. The settings of an invalid policy are unknown.
-        var MayProtect = func(policy any) bool {
+        var MayProtect = func(policy RoutePolicy) bool {
           hasWAF := policy.waf and not policy.waf.detects
           return policy.problem or policy.guards or hasWAF or policy.sections.fixedResponse
         }
 
         // The policy's status names the routes that it closes.
-        var ReportClosed = func(policy string, object any, cause string) {
+        var ReportClosed = func(policyID string, object KubeObject, cause string) {
           name := object.kind + " " + object.metadata.namespace + "/" + object.metadata.name
-          shared.Publish("route-policy-closed/" + policy, name, name + " (" + cause + ")")
+          shared.Publish("route-policy-closed/" + policyID, name, name + " (" + cause + ")")
         }
       %%}
 
