@@ -24,6 +24,7 @@ templateSnippets:
       %(client_lists)[var(txn.client_lists)]
       {% end %}
 
+  # Prints the step for a list that a route names. The frontends already log a log-only list for all routes.
   # Inherits: name
   client-list-step-500-named:
     template: |
@@ -84,6 +85,7 @@ templateSnippets:
           tcp-request content reject if { var(txn.client_list) -m found }
       {% end %}
 
+  # Rejects a configuration whose outdated copy of a snippet would let TCP connections skip the lists.
   features-035-check-client-list-rules:
     template: |
       {%%-
@@ -106,6 +108,7 @@ templateSnippets:
         }
       -%%}
 
+  # The same for Gateway API.
   # Inherits: route
   gateway-route-400-client-lists:
     template: |

@@ -27,9 +27,10 @@ templateSnippets:
     template: |
       {%- import "util-client-list-definitions" for ClientList -%}
       {%- import "util-client-list-settings" for ListSource, ListSources -%}
+      {%- import "util-object-records" for KubeObject -%}
       {%- import "util-readable" for CurrentObject, LastKnownObject, ReadProblem -%}
       {%%
-        // Events need an object, also if it does not exist.
+        // Events need an object, also if it does not exist. `id` has its namespace and name.
         var standIn = func(kind string, id []string) map[string]any {
           metadata := map[string]any{"namespace": id[0], "name": id[1]}
           return map[string]any{"apiVersion": "v1", "kind": kind, "metadata": metadata}
@@ -67,8 +68,11 @@ templateSnippets:
           return map[string]any{"name": source.ConfigMap, "object": object, "isUnreadable": isUnreadable}
         }
 
-        // `state` is one of the sources in the result of http.ClientList.
-        var reportConfigMap = func(list ClientList, id []string, object any, state any) {
+        // One of the sources in the result of http.ClientList. `hasAnswer`: it has addresses, if only older ones.
+        type sourceState record { hasAnswer, isRejected bool; invalidLines any }
+
+        // Records Events for a ConfigMap that is missing, unreadable or has invalid lines.
+        var reportConfigMap = func(list ClientList, id []string, object KubeObject, state sourceState) {
           for key, lines := range state.invalidLines {
             const format = "The client list %s skips these lines of the entry %s: %s. Give each one address or CIDR."
             numbers := abbreviate(join(toStringSlice(lines), ", "), 100)
@@ -101,11 +105,12 @@ templateSnippets:
           arguments := sources | map(source => toArgument(list, source))
           merged := http.ClientList(list.Name, list.Action, arguments)
           hasAnswer, lacksConfigMap := false, false
-          for index, state := range toSlice(merged["sources"]) {
-            hasAnswer = hasAnswer or state.hasAnswer == true
+          var states []sourceState = toSlice(merged["sources"])
+          for index, state := range states {
+            hasAnswer = hasAnswer or state.hasAnswer
             if name := sources[index].ConfigMap; name != "" {
               reportConfigMap(list, split(name, "/"), arguments[index].object, state)
-              lacksConfigMap = lacksConfigMap or state.hasAnswer == false
+              lacksConfigMap = lacksConfigMap or not state.hasAnswer
             }
           }
           content := tostring(merged["content"])

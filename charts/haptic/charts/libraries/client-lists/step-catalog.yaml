@@ -1,3 +1,4 @@
+# The steps of a route that names a client list. client-lists.lua runs them.
 templatingSettings:
   extraContext:
     routeSteps:

@@ -9,28 +9,33 @@ templateSnippets:
     template: |
       {%- import "util-publish" for MapEntry -%}
       {%%-
-        const name = "shared-reservations.map"
-        own := []string{}
+        const mapName = "shared-reservations.map"
+        keepAge := func(key string, age string) {
+          MapEntry(mapName, key, age, key + " " + age)
+        }
+        ownKeys := []string{}
         for claim in claims | filter(each => each.isShared and not regex_search(each.host, `\s`)) {
           key := claim.scope + "|" + claim.host + "|" + item.metadata.namespace
-          if recorded := previousMapValue(name, key); recorded != "" and recorded < tostring(claim.age) {
+          if recorded := previousMapValue(mapName, key); recorded != "" and recorded < tostring(claim.age) {
             claim["age"] = recorded
           }
-          MapEntry(name, key, claim.age, key + " " + claim.age)
-          own = append(own, key)
+          keepAge(key, claim.age)
+          ownKeys = append(ownKeys, key)
         }
         if not hasSuffix(tostring(item.kind), "Route") {
           return
         }
-        route := item.kind + "/" + item.metadata.namespace + "/" + item.metadata.name
+        routeKey := item.kind + "/" + item.metadata.namespace + "/" + item.metadata.name
+        // A route without a listener has no claims, so it repeats its last ones.
         if not claims {
-          own = split(previousMapValue(name, route), " ") | filter(key => previousMapValue(name, key) != "")
-          for key in own {
-            MapEntry(name, key, previousMapValue(name, key), key + " " + previousMapValue(name, key))
+          lastKeys := split(previousMapValue(mapName, routeKey), " ")
+          ownKeys = lastKeys | filter(key => previousMapValue(mapName, key) != "")
+          for key in ownKeys {
+            keepAge(key, previousMapValue(mapName, key))
           }
         }
-        if own {
-          MapEntry(name, route, join(own, " "), route)
+        if ownKeys {
+          MapEntry(mapName, routeKey, join(ownKeys, " "), routeKey)
         }
       -%%}
 
@@ -40,9 +45,10 @@ templateSnippets:
       {%- import "util-register-map" for RegisterMap -%}
       {%%-
         if extraContext.reserveHosts {
-          const name = "shared-reservations.map"
-          ofIngresses := incremental_ranked_text_fragment("route-inputs", name)
-          planRegistry.MapFields(name, map[string]any{"plain": true})
-          RegisterMap(name, ofIngresses + incremental_ranked_text_fragment("gateway-reservations", name), false)
+          const mapName = "shared-reservations.map"
+          ofIngresses := incremental_ranked_text_fragment("route-inputs", mapName)
+          planRegistry.MapFields(mapName, map[string]any{"plain": true})
+          ofRoutes := incremental_ranked_text_fragment("gateway-reservations", mapName)
+          RegisterMap(mapName, ofIngresses + ofRoutes, false)
         }
       -%%}

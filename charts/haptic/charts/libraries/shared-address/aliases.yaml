@@ -1,6 +1,7 @@
 # An Ingress keeps the hosts of its host-alias-regex against younger wildcard routes without a guard.
 #   shared-aliases.map  .DOMAIN|NUMBER  NAMESPACE:CONDITION, numbered from 0 for each key of shared-wildcards.map
 templateSnippets:
+  # Publishes an IngressClaim for the expression, with the `condition` that matches its hosts.
   # Inherits: published
   ingress-announce-520-shared-aliases:
     template: |
@@ -27,16 +28,20 @@ templateSnippets:
       {%%
         // A route that does not work may be missing its guard.
         var mayHaveGuard = func(hostname string) bool {
-          guards := AttachedRoutes(hostname) | flat_map(r => shared.SelectValues("routes", "shared-guards/" + r.key))
+          routes := AttachedRoutes(hostname)
+          guards := routes | flat_map(route => shared.SelectValues("routes", "shared-guards/" + route.key))
           return guards or DetachedRoutes(hostname) or shared.SelectValues("routes", "shared-faults/" + hostname)
         }
 
+        // The Ingress loses its aliases to an older route, and to one to which it has handed the hostname over.
         var keepsAlias = func(ingress IngressClaim, hostname string) bool {
           routes := AttachedRoutes(hostname)
           hasOlderRoute := hostname != "" and routes and FirstRoute(hostname).since < ingress.since
-          return not hasOlderRoute and not (routes and HasConsent(ingress, hostname, routes))
+          isHandedOver := routes and HasConsent(ingress, hostname, routes)
+          return not hasOlderRoute and not isHandedOver
         }
 
+        // Writes the aliases that are exceptions from a Gateway's wildcard.
         // The routes of wider wildcards count too, because they get this one's hosts on other listeners.
         var PublishAliases = func(wildcard string, record HostRecord) {
           hostnames, number := CoveringHostnames(wildcard), 0

@@ -1,5 +1,7 @@
 # HAProxy would prefer the ECDSA certificate of a wildcard to the RSA certificate of an Ingress's or a listener's host.
+# So the wildcard's line in the crt-list excludes such hosts.
 templateSnippets:
+  # Notes the Ingress's host under its wildcard if it may get only RSA certificates.
   # Inherits: published
   ingress-announce-530-shared-certificates:
     template: |
@@ -23,6 +25,7 @@ templateSnippets:
       {%- import "util-host-tls" -%}
       {%- import "util-host-tls-cells" for SecretsOf, SelectHostTLS -%}
       {%- import "util-listed-certificates" for IsECDSA -%}
+      {%- import "util-object-records" for KubeObject -%}
       {%- import "util-serve-certificate" for CertificateLine -%}
       {%- import "util-shared-decision" for DecideHost -%}
       {%- import "util-shared-record" for NamespaceOf -%}
@@ -37,6 +40,7 @@ templateSnippets:
           return decision.certificates.lacksECDSA
         }
 
+        // The hosts of Ingresses below the wildcard that get only RSA certificates.
         var ingressHosts = func(wildcard string) []string {
           hosts := sort_strings(shared.SelectValues("routes", "rsa-hosts/" + wildcard))
           return hosts | filter(host => lacksECDSA(host, wildcard))
@@ -47,9 +51,10 @@ templateSnippets:
         var listenerHosts = func(wildcard string, namespace string, source string) []string {
           hosts := []string{}
           for host in sort_strings(shared.SelectValues("routes", "rsa-listeners/" + wildcard)) {
-            d := DecideHost(host)
-            isServed := FirstRoute(host) and (d.IsStopped or hasPrefix(d.Record.Server, "Gateway/"))
-            if isServed and NamespaceOf(d.Record.CertificateSource) != namespace and HasOnlyRSA(d.Certificates, host) {
+            decision := DecideHost(host)
+            isServed := FirstRoute(host) and (decision.IsStopped or hasPrefix(decision.Record.Server, "Gateway/"))
+            isForeign := NamespaceOf(decision.Record.CertificateSource) != namespace
+            if isServed and isForeign and HasOnlyRSA(decision.Certificates, host) {
               hosts = append(hosts, host)
               shared.Publish("excluded-hosts", source + " " + host, true)
             }
@@ -58,11 +63,11 @@ templateSnippets:
         }
 
         // The lines of an Ingress's wildcard with the exclusions for listeners, or "" if they need none from it.
-        var NarrowedLines = func(ingress any, wildcard string, lines string) string {
+        var NarrowedLines = func(ingress KubeObject, wildcard string, lines string) string {
           decision, meta := SelectHostTLS(wildcard), ingress.metadata
           own := decision.certificates
-          decides := decision.settings.namespace == meta.namespace and decision.settings.name == meta.name
-          if decides and not own.lacksECDSA and lines not contains "verify required" {
+          isDeciding := decision.settings.namespace == meta.namespace and decision.settings.name == meta.name
+          if isDeciding and not own.lacksECDSA and lines not contains "verify required" {
             if hosts := listenerHosts(wildcard, own.namespace, own.source); hosts {
               return join(split(strip(lines), "\n") | map(line => WithExclusions(line, hosts) + "\n"), "")
             }

@@ -15,11 +15,12 @@
 templateSnippets:
   util-shared-claims:
     template: |
+      {%- import "util-object-records" for KubeObject -%}
       {%%
         const HandOverAnnotation = "gateway.haproxy-haptic.org/hand-over"
 
         // The hosts in the annotation. Its * stands for the rules without a host, and becomes "".
-        var HandedOverHosts = func(object any) []string {
+        var HandedOverHosts = func(object KubeObject) []string {
           text := object | dig_string("", "metadata", "annotations", HandOverAnnotation)
           if text == "" {
             return []string{}
@@ -27,11 +28,12 @@ templateSnippets:
           return regexp(`[^,\s]+`).FindAll(toLower(text), -1) | map(host => regexp(`^\*$`).ReplaceAll(host, ""))
         }
 
-        var CreationTime = func(object any) string {
+        // An object that is not stored yet counts as the youngest.
+        var CreationTime = func(object KubeObject) string {
           return object | dig_string("9999", "metadata", "creationTimestamp")
         }
 
-        var IngressKey = func(ingress any) string {
+        var IngressKey = func(ingress KubeObject) string {
           return ingress.kind + "/" + ingress.metadata.namespace + "/" + ingress.metadata.name
         }
 
@@ -42,6 +44,7 @@ templateSnippets:
         }
       %%}
 
+  # Claims the host of an Ingress's path. An ACME challenge claims only its path.
   # Inherits: published
   ingress-announce-500-shared-address:
     template: |
@@ -90,6 +93,7 @@ templateSnippets:
           return false
         }
 
+        // Publishes the RouteClaim of a route on one listener, and its ACME challenges.
         var ClaimHost = func(attachment Attachment, host string) {
           route, listener := attachment.Route, attachment.Listener
           key := ObjectKey(route)

@@ -15,22 +15,24 @@ templateSnippets:
       {%- import "util-shared-record" for NamespaceOf -%}
       {%- import "util-shared-types" -%}
       {%%
+        // Whether the listener's allowedRoutes admit the route.
         var allows = func(listener Listener, route KubeObject) bool {
           own := NamespaceOf(listener.parent)
           isListed := AllowsNamespace(listener.namespaces, "Same", own, route.metadata.namespace)
           return isListed and (not listener.kinds or listener.kinds contains route.kind)
         }
 
+        // The route's state on the host, for one of its parentRefs.
         var stateOnParent = func(route RouteObject, ref ParentRef, host string, gateway string) string {
           target := ReadReference(route, ref, Group, "Gateway")
-          parent, ours := SelectListeners(ReferenceKey(target), ref, []string{host})
+          parent, isOurs := SelectListeners(ReferenceKey(target), ref, []string{host})
           namesHost := route.spec.hostnames contains host
           own := parent.listeners | filter(each => each.hostname == host and fallback(ref.port, each.port) == each.port)
           // The route had the host from a listener, and none has it now. Only all listeners tell Moved from Broken.
           if not namesHost and not own {
-            parent, ours = SelectParent(ReferenceKey(target))
+            parent, isOurs = SelectParent(ReferenceKey(target))
           }
-          if not ours or target.Group != Group {
+          if not isOurs or target.Group != Group {
             isGateway := target.Kind == "Gateway" and resources.gateways.GetSingle(target.Namespace, target.Name)
             if target.Kind == "Service" or (isGateway and ReferenceKey(target) != gateway) {
               return Moved
@@ -42,10 +44,12 @@ templateSnippets:
           selected = selected | filter(each => fallback(ref.port, each.port) == each.port)
           matching := selected | filter(each => each.hostname == host or (namesHost and Covers(each.hostname, host)))
           allowing := matching | filter(each => allows(each, route))
+          hasOtherHosts := selected and not matching and not namesHost
+          isParentRefused := parent.rejected or parent.gateway.rejected.reason == "NotAllowed"
           switch {
-          case not parent.gateway.isShared, selected and not matching and not namesHost:
+          case not parent.gateway.isShared or hasOtherHosts:
             return Moved
-          case parent.rejected or parent.gateway.rejected.reason == "NotAllowed", matching and not allowing:
+          case isParentRefused or (matching and not allowing):
             return Evicted
           case parent.gateway.rejected or not (allowing | filter(each => not each.rejected)):
             return Broken
@@ -56,8 +60,8 @@ templateSnippets:
         // A route cannot escape its eviction by naming a parent that does not exist.
         var isStillAllowed = func(route RouteObject, gateway string) bool {
           namespace := NamespaceOf(gateway)
-          parent, ours := SelectParent(gateway)
-          if not ours or parent.gateway.rejected.reason == "NotAllowed" {
+          parent, isOurs := SelectParent(gateway)
+          if not isOurs or parent.gateway.rejected.reason == "NotAllowed" {
             return toStringSlice(extraContext.sharedAddress.namespaces) contains namespace
           }
           var gatewayObject any = resources.gateways.GetSingle(namespace, split(gateway, "/")[2])
@@ -85,41 +89,34 @@ templateSnippets:
         }
       %%}
 
-  route-inputs-650-shared-http-routes:
-    requires: [httpRoutes]
-    incremental:
-      source: httpRoutes
-      group: route-inputs
-      consumes: [gateway-parents]
-      effects: [publishValue]
-      runsWhenRejected: true
-    template: &find |
+  util-shared-detached-claims:
+    template: |
       {%- import "util-acme" for IsSolverRoute -%}
       {%- import "util-gateway" for ObjectKey -%}
       {%- import "util-gateway-hostnames" for Covers, IsWildcard -%}
+      {%- import "util-gateway-records" for RouteObject -%}
       {%- import "util-host-reservation" for ReserveHost -%}
       {%- import "util-shared-claims" for HandedOverHosts -%}
-      {%- import "util-shared-record" for NeedsClaim, ReadListenerHosts, ReadRecord, ServesRoutesOf -%}
+      {%- import "util-shared-record" for HostRecord, NeedsClaim, ReadListenerHosts, ReadRecord, ServesRoutesOf -%}
       {%- import "util-shared-standing" for Standing -%}
       {%- import "util-shared-types" -%}
-      {%%-
-        var route any = item
-        key, namespace := ObjectKey(route), tostring(route.metadata.namespace)
+      {%%
         // The route's own hostnames, and those that it last had from listeners and still covers. "" covers all.
-        hosts := append([]string{}, toStringSlice(route.spec.hostnames)...)
-        wildcards := hosts | filter(each => IsWildcard(each))
-        if not hosts {
-          wildcards = []string{""}
-        }
-        for wildcard in wildcards {
-          covered := ReadListenerHosts(key) | filter(each => Covers(wildcard, each))
-          hosts = append(hosts, covered...)
-        }
-        for host in hosts {
-          record := ReadRecord(host)
-          if not NeedsClaim(record, namespace) or IsSolverRoute(route) {
-            continue
+        var possibleHosts = func(route RouteObject) []string {
+          hosts := append([]string{}, toStringSlice(route.spec.hostnames)...)
+          wildcards := hosts | filter(each => IsWildcard(each))
+          if not hosts {
+            wildcards = []string{""}
           }
+          for wildcard in wildcards {
+            covered := ReadListenerHosts(ObjectKey(route)) | filter(each => Covers(wildcard, each))
+            hosts = append(hosts, covered...)
+          }
+          return hosts
+        }
+
+        var publishClaim = func(route RouteObject, host string, record HostRecord) {
+          key, namespace := ObjectKey(route), tostring(route.metadata.namespace)
           state := Standing(route, host, record.Server)
           claim := RouteClaim{
             key: key, namespace: namespace, host: host, isHandedOver: HandedOverHosts(route) contains host,
@@ -138,7 +135,29 @@ templateSnippets:
             shared.Publish("shared-successors/" + host, key, claim)
           }
         }
-      -%%}
+
+        // Publishes a claim for each of the route's hosts whose record depends on it.
+        var PublishDetachedClaims = func(route RouteObject) {
+          for host in possibleHosts(route) {
+            record := ReadRecord(host)
+            if NeedsClaim(record, route.metadata.namespace) and not IsSolverRoute(route) {
+              publishClaim(route, host, record)
+            }
+          }
+        }
+      %%}
+
+  route-inputs-650-shared-http-routes:
+    requires: [httpRoutes]
+    incremental:
+      source: httpRoutes
+      group: route-inputs
+      consumes: [gateway-parents]
+      effects: [publishValue]
+      runsWhenRejected: true
+    template: &find |
+      {%- import "util-shared-detached-claims" for PublishDetachedClaims -%}
+      {%- PublishDetachedClaims(item) -%}
 
   route-inputs-651-shared-grpc-routes:
     requires: [grpcRoutes]

@@ -1,3 +1,4 @@
+# Sends a request on the shared ports to the Ingresses or to a Gateway, by these maps.
 # Each value is "Ingress", Gateway/NAMESPACE/NAME or "Gateway/(stopped)". The first map with an entry decides.
 #   shared-challenges.map  HOST/PATH of an ACME challenge, for plain HTTP
 #   shared-hosts.map       HOST, or else *.DOMAIN for one label
@@ -24,6 +25,7 @@ templateSnippets:
     template: |
       {%- crtList["lines"] += incremental_ranked_text_fragment("shared-hosts", "certificates.list") -%}
 
+  # FindServer prints the rules that put the value for txn.host into txn.host_server.
   util-shared-frontends:
     requires: []
     template: |
@@ -37,6 +39,7 @@ templateSnippets:
           {{ set }},concat(|),map_end({{ MapPath("shared-wildcards") }}) unless has_host_server
       {% end %}
 
+  # An Ingress's TLS passthrough does not apply to a host that a Gateway serves.
   ssl-tcp-request-100-shared-address:
     template: |
       {% import "util-shared-frontends" for FindServer %}
@@ -64,6 +67,7 @@ templateSnippets:
           http-request set-var(txn.matcher) str(gateway) if on_shared_gateway
           http-request set-var(txn.path_match) str(BACKEND:internal_error:gateway) if on_shared_gateway
 
+  # Replaces the placeholder with the Gateway's listener and route.
   frontend-after-routing-500-shared-address:
     template: |
       {% import "util-gateway-frontends" for LookUpHost, MatchRoute %}

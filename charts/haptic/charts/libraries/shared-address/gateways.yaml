@@ -1,3 +1,4 @@
+# Creates the GatewayClass for the shared address, and gives its Gateways their listeners and their address.
 requires: [gatewayClasses, gateways, referenceGrants]
 templateSnippets:
   gateway-resources-110-shared-class:
@@ -27,9 +28,10 @@ templateSnippets:
       {%- import "util-gateway-records" -%}
       {%- import "util-gateway-shared-address" for HasSharedClass -%}
       {%%-
-        parent, ours := SelectParent(ObjectKey(item))
+        parent, isOurs := SelectParent(ObjectKey(item))
         if not parent.gateway.isShared {
-          if ours and parent.key == parent.gateway.key and HasSharedClass(item) {
+          isGateway := parent.key == parent.gateway.key
+          if isOurs and isGateway and HasSharedClass(item) {
             const advice = "Create a Gateway with another name for the shared address."
             recordEvent(item, "AddressNotShared", "The Gateway has a Service, so it keeps its own address. " + advice)
           }

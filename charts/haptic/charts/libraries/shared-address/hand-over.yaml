@@ -1,7 +1,9 @@
+# Checks that the routes of a host can replace its Ingresses: they work, win their matches, and have its certificate.
 templateSnippets:
   util-shared-hand-over:
     template: |
       {%- import "util-certificates" for NamesCover -%}
+      {%- import "util-gateway-records" for Listener -%}
       {%- import "util-ingress-certificate-cell" for CertificateCell -%}
       {%- import "util-shared-listeners" for ListenersFor -%}
       {%- import "util-shared-record" for NamespaceOf, WildcardOf -%}
@@ -32,25 +34,28 @@ templateSnippets:
               return tostring(fault.key) + " or its listener is not fully programmed. See its status"
             }
           }
+          gateway := routes[0].gateway
           own := routes | filter(each => namespaces contains each.namespace)
           // New routes are younger than any that waited for the host. The Gateway's owner may have an HTTP redirect.
-          trusted := append([]any{NamespaceOf(routes[0].gateway)}, namespaces...)
+          trusted := append([]any{NamespaceOf(gateway)}, namespaces...)
           for key in toStringSlice(unique(map_extract(own, "key"))) {
             if rival := findRival(key, trusted); rival != "" {
               const advice = "Remove it, or set extraContext.reserveHosts"
               return sprintf("the older %s has a match of %s. %s", rival, key, advice)
             }
           }
-          attached := map_extract(own, "listener")
-          if host == "" or not (hasTLS or hasIngressCertificate(host) or hasIngressCertificate(WildcardOf(host))) {
-            listeners := []string{"HTTP", "HTTPS"} | map(mode => ListenersFor(routes[0].gateway, mode, host)[0])
-            if listeners | filter(each => attached contains each.id) {
+          usedListeners := map_extract(own, "listener")
+          needsHTTPS := host != "" and
+            (hasTLS or hasIngressCertificate(host) or hasIngressCertificate(WildcardOf(host)))
+          if not needsHTTPS {
+            listeners := []string{"HTTP", "HTTPS"} | map(mode => ListenersFor(gateway, mode, host)[0])
+            if listeners | filter(each => usedListeners contains each.id) {
               return ""
             }
             return "a more specific listener hides its routes. Attach them to that one"
           }
-          secure := ListenersFor(routes[0].gateway, "HTTPS", host)[0]
-          if attached not contains secure.id or not NamesCover(toStringSlice(secure.certificateNames), host) {
+          secure := ListenersFor(gateway, "HTTPS", host)[0]
+          if usedListeners not contains secure.id or not NamesCover(secure.certificateNames, host) {
             return "it has no route on an HTTPS listener with its certificate. Add one"
           }
           return ""

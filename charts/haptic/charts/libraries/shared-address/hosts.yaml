@@ -1,3 +1,4 @@
+# Turns the decisions of ownership.yaml into map entries, certificates and the record for the next render.
 # The group "shared-hosts" has the lines of the maps in frontends.yaml, and the certificates of both APIs. A Gateway's
 # rank is smaller than that of any Ingress.
 templateSnippets:
@@ -6,12 +7,14 @@ templateSnippets:
       {%- import "util-certificates" for LoadCertificate, SelectCertificates -%}
       {%- import "util-gateway-hostnames" for HostKey, IsWildcard -%}
       {%- import "util-names" for AgeRank -%}
+      {%- import "util-object-records" for KubeObject -%}
       {%- import "util-publish" for MapEntry -%}
       {%- import "util-shared-certificates" for ListenerLines -%}
       {%- import "util-shared-challenges" for MayAnswerChallenge -%}
       {%- import "util-shared-decision" for DecideHost -%}
       {%%
-        var PublishChallenges = func(object any, key string) {
+        // Sends each of the object's ACME challenges to its server, if its namespace may answer for the host.
+        var PublishChallenges = func(object KubeObject, key string) {
           for _, challenge := range shared.SelectValues("routes", "shared-challenges/" + key) {
             if IsWildcard(challenge.host) {
               continue
@@ -19,8 +22,9 @@ templateSnippets:
             if MayAnswerChallenge(object.metadata.namespace, challenge.server, challenge.host) {
               MapEntry("shared-challenges.map", challenge.host + challenge.path, challenge.server, AgeRank(object))
             } else {
-              const format = "The ACME challenge for %q is not served. Request the certificate in a namespace that %s."
-              recordEvent(object, "HostReserved", sprintf(format, challenge.host, "serves this host"))
+              const format = "The ACME challenge for %q is not served. " +
+                "Request the certificate in a namespace that serves this host."
+              recordEvent(object, "HostReserved", sprintf(format, challenge.host))
             }
           }
         }
@@ -32,18 +36,20 @@ templateSnippets:
           }
         }
 
+        // Sends the host's requests to the Gateway, and offers its certificates.
         var PublishGatewayHost = func(host string, gateway string) {
           if IsWildcard(host) {
-            MapEntry("shared-wildcards.map", HostKey(host, ""), gateway, (999 - len(host)) + host)
+            longestFirst := (999 - len(host)) + host
+            MapEntry("shared-wildcards.map", HostKey(host, ""), gateway, longestFirst)
           }
           if host == "" {
             return
           }
           MapEntry("shared-hosts.map", host, gateway, host + " 0")
-          d := DecideHost(host)
-          certificates := d.Certificates | map(ref => LoadCertificate(ref.namespace, ref.name))
+          decision := DecideHost(host)
+          certificates := decision.Certificates | map(ref => LoadCertificate(ref.namespace, ref.name))
           certificates = SelectCertificates(certificates | filter(each => each.Reason == ""), host)
-          OfferCertificates(host, "0", ListenerLines(host, certificates, d.Record.CertificateSource))
+          OfferCertificates(host, "0", ListenerLines(host, certificates, decision.Record.CertificateSource))
         }
       %%}
 
@@ -99,7 +105,9 @@ templateSnippets:
           if _, isTaken := shared.Select("routes", "certificates.list", wildcard); hasRoutes and not isTaken {
             winner, _ := shared.Select("routes", CertificateCell(), wildcard)
             lines := tostring(winner)
-            OfferCertificates(host, "2", regexp(`( ![^\s\]]+)* \*\.\S+\n`).ReplaceAll(lines, " " + host + "\n"))
+            // The end of each line: the excluded hosts, and the wildcard.
+            sniFilters := regexp(`( ![^\s\]]+)* \*\.\S+\n`)
+            OfferCertificates(host, "2", sniFilters.ReplaceAll(lines, " " + host + "\n"))
           }
         }
 
@@ -121,7 +129,6 @@ templateSnippets:
         PublishChallenges(item, key)
       -%%}
 
-  # The oldest route of a host decides for all of them.
   features-601-shared-http-hosts:
     requires: [gatewayClasses, gateways, referenceGrants, httpRoutes]
     incremental:
@@ -131,57 +138,8 @@ templateSnippets:
       effects: [publishValue, recordEvent, registerFile]
       runsWhenRejected: true
     template: &decide |
-      {%- import "util-gateway" for ObjectKey -%}
-      {%- import "util-shared-aliases" for PublishAliases -%}
-      {%- import "util-shared-decision" for DecideHost -%}
-      {%- import "util-shared-hosts" for PublishChallenges, PublishGatewayHost -%}
-      {%- import "util-shared-record" for NeedsClaim, WriteHandOver, WriteListenerHosts, WriteRecord -%}
-      {%- import "util-shared-types" -%}
-      {%%-
-        publish := func(host string) {
-          d := DecideHost(host)
-          isOnGateway := hasPrefix(d.Record.Server, "Gateway/")
-          if isOnGateway or d.Record.Evicted or AttachedRoutes(host) {
-            WriteRecord(host, d.Record, "0")
-          }
-          if isOnGateway and d.HasIngresses {
-            WriteHandOver(host, d.Record.Server)
-          }
-          if d.IsStopped {
-            // No listener has this name, so not even a wildcard route gets the requests.
-            PublishGatewayHost(host, "Gateway/(stopped)")
-          } else if isOnGateway {
-            PublishGatewayHost(host, d.Record.Server)
-            if hasPrefix(host, "*") and not d.HasIngresses {
-              PublishAliases(host, d.Record)
-            }
-          }
-          if d.Gateway != "" {
-            shared.Publish("decisions", "host " + host, Outcome{
-              gateway: d.Gateway, obstacle: d.Obstacle, displaced: d.Displaced, isKept: d.IsKept,
-              isStopped: d.IsStopped,
-            })
-          }
-        }
-
-        key, named := ObjectKey(item), toStringSlice(item.spec.hostnames)
-        attached := toStringSlice(shared.SelectValues("routes", "shared-hosts/" + key))
-        detached := toStringSlice(shared.SelectValues("routes", "shared-detached-hosts/" + key))
-        inherited := []string{}
-        for host in append(append([]string{}, attached...), detached...) {
-          if FirstRoute(host).key == key {
-            publish(host)
-          }
-          if named contains host {
-            continue
-          }
-          if attached contains host or NeedsClaim(DecideHost(host).Record, item.metadata.namespace) {
-            inherited = append(inherited, host)
-          }
-        }
-        WriteListenerHosts(key, inherited)
-        PublishChallenges(item, key)
-      -%%}
+      {%- import "util-shared-route-hosts" for PublishRouteHosts -%}
+      {%- PublishRouteHosts(item) -%}
 
   features-602-shared-grpc-hosts:
     requires: [gatewayClasses, gateways, referenceGrants, grpcRoutes]
@@ -192,3 +150,64 @@ templateSnippets:
       effects: [publishValue, recordEvent, registerFile]
       runsWhenRejected: true
     template: *decide
+
+  util-shared-route-hosts:
+    requires: [gatewayClasses, gateways, referenceGrants]
+    template: |
+      {%- import "util-gateway" for ObjectKey -%}
+      {%- import "util-gateway-records" for RouteObject -%}
+      {%- import "util-shared-aliases" for PublishAliases -%}
+      {%- import "util-shared-decision" for DecideHost -%}
+      {%- import "util-shared-hosts" for PublishChallenges, PublishGatewayHost -%}
+      {%- import "util-shared-record" for NeedsClaim, WriteHandOver, WriteListenerHosts, WriteRecord -%}
+      {%- import "util-shared-types" -%}
+      {%%
+        var publishDecision = func(host string) {
+          decision := DecideHost(host)
+          server := decision.Record.Server
+          isOnGateway := hasPrefix(server, "Gateway/")
+          if isOnGateway or decision.Record.Evicted or AttachedRoutes(host) {
+            WriteRecord(host, decision.Record, "0")
+          }
+          if isOnGateway and decision.HasIngresses {
+            WriteHandOver(host, server)
+          }
+          if decision.IsStopped {
+            // No listener has this name, so not even a wildcard route gets the requests.
+            PublishGatewayHost(host, "Gateway/(stopped)")
+          } else if isOnGateway {
+            PublishGatewayHost(host, server)
+            if hasPrefix(host, "*") and not decision.HasIngresses {
+              PublishAliases(host, decision.Record)
+            }
+          }
+          if decision.Gateway != "" {
+            shared.Publish("decisions", "host " + host, Outcome{
+              gateway: decision.Gateway, obstacle: decision.Obstacle, displaced: decision.Displaced,
+              isKept: decision.IsKept, isStopped: decision.IsStopped,
+            })
+          }
+        }
+
+        // The oldest route of a host publishes the decision for all of them. Each route records the hosts that it has
+        // only from listeners, because it could not name them once those are gone.
+        var PublishRouteHosts = func(route RouteObject) {
+          key := ObjectKey(route)
+          attached := toStringSlice(shared.SelectValues("routes", "shared-hosts/" + key))
+          detached := toStringSlice(shared.SelectValues("routes", "shared-detached-hosts/" + key))
+          fromListeners := []string{}
+          for host in append(append([]string{}, attached...), detached...) {
+            if FirstRoute(host).key == key {
+              publishDecision(host)
+            }
+            if route.spec.hostnames contains host {
+              continue
+            }
+            if attached contains host or NeedsClaim(DecideHost(host).Record, route.metadata.namespace) {
+              fromListeners = append(fromListeners, host)
+            }
+          }
+          WriteListenerHosts(key, fromListeners)
+          PublishChallenges(route, key)
+        }
+      %%}

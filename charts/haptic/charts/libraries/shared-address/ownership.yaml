@@ -6,6 +6,7 @@
 templateSnippets:
   util-shared-decision:
     template: |
+      {%- import "util-gateway-records" for Listener -%}
       {%- import "util-shared-hand-over" for FindObstacle -%}
       {%- import "util-shared-listeners" for CertificateListener -%}
       {%- import "util-shared-record" -%}
@@ -38,39 +39,45 @@ templateSnippets:
           return toStringSlice(unique(map_extract(claims, "namespace")))
         }
 
+        var routesOn = func(gateway string, routes []RouteClaim) []RouteClaim {
+          return routes | filter(each => each.gateway == gateway)
+        }
+
         var readClaims = func(host string) *hostClaims {
-          c := &hostClaims{Host: host, Previous: ReadRecord(host)}
-          c.Attached = AttachedRoutes(host) | sort_by([]string{"since", "key"})
+          claims := &hostClaims{Host: host, Previous: ReadRecord(host)}
+          claims.Attached = AttachedRoutes(host) | sort_by([]string{"since", "key"})
           detached := DetachedRoutes(host)
-          c.Broken = detached | filter(each => each.formerGateway and not each.hasLeft)
-          c.Routes = append(append([]RouteClaim{}, c.Attached...), detached...)
+          claims.Broken = detached | filter(each => each.formerGateway and not each.hasLeft)
+          claims.Routes = append(append([]RouteClaim{}, claims.Attached...), detached...)
           // An Ingress wildcard serves the paths that a host's own Ingresses leave over.
           names := toStringSlice(unique([]string{host, WildcardOf(host)}))
           for ingress in names | flat_map(name => IngressClaims(name)) {
-            if (ingress.isWithheld and ingress.host == host) or IsEvicted(ingress, host, c.Previous, c.Routes) {
-              c.Evicted = append(c.Evicted, ingress)
+            isWithheldHere := ingress.isWithheld and ingress.host == host
+            if isWithheldHere or IsEvicted(ingress, host, claims.Previous, claims.Routes) {
+              claims.Evicted = append(claims.Evicted, ingress)
             } else if not ingress.isWithheld {
-              c.Ingresses = append(c.Ingresses, ingress)
+              claims.Ingresses = append(claims.Ingresses, ingress)
             }
           }
           // Beside evicted Ingresses, others serve the host only if one names it exactly and no evicted one has paths.
-          evictedWithPaths := c.Evicted | filter(each => each.host == host and not each.isWithheld)
-          if evictedWithPaths or (c.Evicted and map_extract(c.Ingresses, "host") not contains host) {
-            c.Ingresses = nil
+          evictedWithPaths := claims.Evicted | filter(each => each.host == host and not each.isWithheld)
+          if evictedWithPaths or (claims.Evicted and map_extract(claims.Ingresses, "host") not contains host) {
+            claims.Ingresses = nil
           }
           // A host without a record belongs to the Ingresses if they have served its wildcard.
-          if c.Previous.Server == "" and c.Ingresses and ReadRecord(WildcardOf(host)).Server == "Ingress" {
-            c.Previous.Server = "Ingress"
+          if claims.Previous.Server == "" and claims.Ingresses and ReadRecord(WildcardOf(host)).Server == "Ingress" {
+            claims.Previous.Server = "Ingress"
           }
-          return c
+          return claims
         }
 
         // A route of the first recorded namespace that has one, or nil. The recorded Gateway goes before others.
-        var findOwnersRoute = func(c *hostClaims) RouteClaim {
-          for namespace in c.Previous.Namespaces {
-            own := c.Attached | filter(each => each.namespace == namespace)
-            if map_extract(own, "gateway") contains c.Previous.Server or namespacesOf(c.Broken) contains namespace {
-              return RouteClaim{namespace: namespace, gateway: c.Previous.Server}
+        var findOwnersRoute = func(claims *hostClaims) RouteClaim {
+          for namespace in claims.Previous.Namespaces {
+            own := claims.Attached | filter(each => each.namespace == namespace)
+            usesRecordedGateway := map_extract(own, "gateway") contains claims.Previous.Server
+            if usesRecordedGateway or namespacesOf(claims.Broken) contains namespace {
+              return RouteClaim{namespace: namespace, gateway: claims.Previous.Server}
             } else if own {
               return own[0]
             }
@@ -79,150 +86,134 @@ templateSnippets:
         }
 
         // Whether the route can have the host only if this Ingress hands it over.
-        var isIncumbent = func(c *hostClaims, ingress IngressClaim, route RouteClaim, isKept bool) bool {
-          group := IngressGroup(ingress, c.Host)
+        var isIncumbent = func(claims *hostClaims, ingress IngressClaim, route RouteClaim, isKept bool) bool {
+          group := IngressGroup(ingress, claims.Host)
           isSameNamespace := ingress.namespace == route.namespace
-          isOwner := c.Previous.Namespaces and c.Previous.Namespaces[0] == group
+          isOwner := claims.Previous.Namespaces and claims.Previous.Namespaces[0] == group
           switch {
-          case c.Host == "" or isOwner or c.Previous.HandedOver contains group:
+          case claims.Host == "" or isOwner or claims.Previous.HandedOver contains group:
             return true
           case isKept:
-            return isSameNamespace and (ingress.host == c.Host or c.Previous.Evicted contains group)
-          case c.Previous.Outranked contains group:
+            return isSameNamespace and (ingress.host == claims.Host or claims.Previous.Evicted contains group)
+          case claims.Previous.Outranked contains group:
             return false
           }
-          return c.Previous.Server == "Ingress" or isSameNamespace or ingress.since <= route.since
+          return claims.Previous.Server == "Ingress" or isSameNamespace or ingress.since <= route.since
         }
 
-        var giveToIngresses = func(c *hostClaims, d Decision) Decision {
-          owners := c.Ingresses | reject(each => d.Record.Outranked contains IngressGroup(each, c.Host))
-          d.Record.Server, d.Record.Namespaces = "Ingress", namespacesOf(owners)
-          d.Solvers, d.Displaced = map_extract(c.Ingresses, "namespace"), nil
-          return d
+        // The namespaces of the Ingresses own the host, apart from those that a route has outranked.
+        var giveToIngresses = func(claims *hostClaims, decision *Decision) Decision {
+          outranked := decision.Record.Outranked
+          owners := claims.Ingresses | reject(each => outranked contains IngressGroup(each, claims.Host))
+          decision.Record.Server = "Ingress"
+          decision.Record.Namespaces = namespacesOf(owners)
+          decision.Solvers = map_extract(claims.Ingresses, "namespace")
+          decision.Displaced = nil
+          return *decision
         }
 
-        // A stopped host keeps its recorded certificates. Any other gets those of its HTTPS listener.
-        var withCertificates = func(c *hostClaims, d Decision, routes []RouteClaim) Decision {
-          if d.IsStopped {
-            d.Record.CertificateSource, d.Record.Secrets = c.Previous.CertificateSource, c.Previous.Secrets
-            for name in d.Record.Secrets {
-              ref := map[string]any{"namespace": NamespaceOf(d.Record.CertificateSource), "name": name}
-              d.Certificates = append(d.Certificates, ref)
-            }
-          } else if listener := CertificateListener(d.Gateway, c.Host, routes, c.Previous.CertificateSource); listener {
-            d.Record.CertificateSource = listener.parent
-            d.Certificates = toSlice(listener.certificates)
-            // Without the listener, nothing would check the ReferenceGrant for another namespace's Secret.
-            own := d.Certificates | filter(each => each.namespace == NamespaceOf(listener.parent))
-            d.Record.Secrets = toStringSlice(map_extract(own, "name"))
+        // A stopped host keeps the certificates of its record.
+        var keepCertificates = func(previous HostRecord, decision *Decision) {
+          decision.Record.CertificateSource = previous.CertificateSource
+          decision.Record.Secrets = previous.Secrets
+          for name in previous.Secrets {
+            ref := map[string]any{"namespace": NamespaceOf(previous.CertificateSource), "name": name}
+            decision.Certificates = append(decision.Certificates, ref)
           }
-          d.Solvers = append(d.Solvers, NamespaceOf(d.Record.CertificateSource))
-          return d
+        }
+
+        var useCertificates = func(listener Listener, decision *Decision) {
+          decision.Record.CertificateSource = listener.parent
+          decision.Certificates = toSlice(listener.certificates)
+          // Without the listener, nothing would check the ReferenceGrant for another namespace's Secret.
+          own := listener.certificates | filter(each => each.namespace == NamespaceOf(listener.parent))
+          decision.Record.Secrets = toStringSlice(map_extract(own, "name"))
         }
 
         // All `incumbents` have handed the host over.
-        var giveToGateway = func(c *hostClaims, d Decision, incumbents []IngressClaim) Decision {
-          routes := c.Attached | filter(each => each.gateway == d.Gateway)
-          serving := append(namespacesOf(routes), namespacesOf(c.Broken)...)
-          owners := c.Previous.Namespaces | filter(each => serving contains each)
-          if incumbents and not d.IsKept {
+        var giveToGateway = func(claims *hostClaims, decision *Decision, incumbents []IngressClaim) Decision {
+          routes := routesOn(decision.Gateway, claims.Attached)
+          serving := append(namespacesOf(routes), namespacesOf(claims.Broken)...)
+          owners := claims.Previous.Namespaces | filter(each => serving contains each)
+          if incumbents and not decision.IsKept {
             consenting := namespacesOf(routes | filter(each => each.isHandedOver))
             owners = consenting | filter(each => namespacesOf(incumbents) contains each)
           }
-          d.Record.Server, d.Record.Namespaces = d.Gateway, append(owners, serving...)
-          d.Record.HandedOver = incumbents | map(each => IngressGroup(each, c.Host))
-          d.Solvers = toSlice(append(serving, namespacesOf(incumbents)...))
-          d.IsStopped = not routes
-          return withCertificates(c, d, routes)
+          decision.Record.Server, decision.Record.Namespaces = decision.Gateway, append(owners, serving...)
+          decision.Record.HandedOver = incumbents | map(each => IngressGroup(each, claims.Host))
+          decision.Solvers = toSlice(append(serving, namespacesOf(incumbents)...))
+          decision.IsStopped = not routes
+          source := claims.Previous.CertificateSource
+          if decision.IsStopped {
+            keepCertificates(claims.Previous, decision)
+          } else if listener := CertificateListener(decision.Gateway, claims.Host, routes, source); listener {
+            useCertificates(listener, decision)
+          }
+          decision.Solvers = append(decision.Solvers, NamespaceOf(decision.Record.CertificateSource))
+          return *decision
         }
 
         // Why the route cannot have the host, or "". Each incumbent must consent, so that a hand-over holds while they
         // are deleted in any order.
-        var findObstacle = func(c *hostClaims, route RouteClaim, incumbents []IngressClaim, isKept bool) string {
-          routes, namespaces := c.Routes, map_extract(incumbents, "namespace")
+        var findObstacle = func(claims *hostClaims, route RouteClaim, incumbents []IngressClaim, isKept bool) string {
+          routes, namespaces := claims.Routes, map_extract(incumbents, "namespace")
           if not isKept {
-            routes = c.Attached | filter(each => each.gateway == route.gateway)
+            routes = routesOn(route.gateway, claims.Attached)
           }
           for ingress in incumbents {
-            if not HasConsent(ingress, c.Host, routes) {
+            if not HasConsent(ingress, claims.Host, routes) {
               return "the namespace " + ingress.namespace + " has not handed it over"
-            } else if IsReleased(ingress, c.Host) {
+            } else if IsReleased(ingress, claims.Host) {
               namespaces = append(namespaces, route.namespace)
             }
           }
           // A later fault must not return the host, because the Ingress with a guard may be deleted already.
-          wasHandedOver := not c.Previous.Namespaces and HasHandOver(c.Host, route.gateway)
+          wasHandedOver := not claims.Previous.Namespaces and HasHandOver(claims.Host, route.gateway)
           if isKept or wasHandedOver or not incumbents {
             return ""
           }
-          return FindObstacle(c.Host, routes, namespaces, map_extract(incumbents, "hasTLS") contains true)
+          return FindObstacle(claims.Host, routes, namespaces, map_extract(incumbents, "hasTLS") contains true)
         }
 
         var DecideHost = func(host string) Decision {
-          c := readClaims(host)
-          ownersRoute := findOwnersRoute(c)
-          d := Decision{IsKept: ownersRoute and c.Previous.Server != "Ingress", HasIngresses: c.Ingresses or c.Evicted}
-          d.Record.Evicted = c.Evicted | map(each => IngressGroup(each, host))
-          if not ownersRoute and not c.Attached {
-            if c.Ingresses {
-              return giveToIngresses(c, d)
+          claims := readClaims(host)
+          ownersRoute := findOwnersRoute(claims)
+          decision := &Decision{
+            IsKept: ownersRoute and claims.Previous.Server != "Ingress",
+            HasIngresses: claims.Ingresses or claims.Evicted,
+          }
+          decision.Record.Evicted = claims.Evicted | map(each => IngressGroup(each, host))
+          if not ownersRoute and not claims.Attached {
+            if claims.Ingresses {
+              return giveToIngresses(claims, decision)
             }
-            d.IsStopped = d.HasIngresses
-            return d
+            decision.IsStopped = decision.HasIngresses
+            return *decision
           }
           // The route that competes with the Ingresses is the owner's, or else the oldest.
           route := ownersRoute
-          if not d.IsKept {
-            route = c.Attached[0]
+          if not decision.IsKept {
+            route = claims.Attached[0]
           }
           incumbents := []IngressClaim{}
-          for ingress in c.Ingresses {
-            if isIncumbent(c, ingress, route, d.IsKept) {
+          for ingress in claims.Ingresses {
+            if isIncumbent(claims, ingress, route, decision.IsKept) {
               incumbents = append(incumbents, ingress)
             } else if ingress.host != host {
-              d.Record.Outranked = append(d.Record.Outranked, IngressGroup(ingress, host))
-            } else if not HasConsent(ingress, host, c.Routes | filter(each => each.gateway == route.gateway)) {
-              d.Displaced = append(d.Displaced, ingress.namespace)
+              decision.Record.Outranked = append(decision.Record.Outranked, IngressGroup(ingress, host))
+            } else if not HasConsent(ingress, host, routesOn(route.gateway, claims.Routes)) {
+              decision.Displaced = append(decision.Displaced, ingress.namespace)
             }
           }
           // A namespace that deletes its last Ingress keeps the host with its route.
           if ownersRoute and not incumbents {
             route = ownersRoute
           }
-          d.Gateway = route.gateway
-          d.Obstacle = findObstacle(c, route, incumbents, d.IsKept)
-          if d.Obstacle != "" {
-            return giveToIngresses(c, d)
+          decision.Gateway = route.gateway
+          decision.Obstacle = findObstacle(claims, route, incumbents, decision.IsKept)
+          if decision.Obstacle != "" {
+            return giveToIngresses(claims, decision)
           }
-          return giveToGateway(c, d, incumbents)
-        }
-      %%}
-
-  util-shared-challenges:
-    template: |
-      {%- import "util-gateway-hostnames" for CoveringHostnames -%}
-      {%- import "util-shared-decision" for DecideHost -%}
-      {%- import "util-shared-types" -%}
-      {%%
-        // Whether an Ingress of the namespace that lists the host in spec.tls is as old as the wildcard's routes.
-        var hasOlderName = func(namespace string, host string, wildcard string) bool {
-          since, isListed := shared.Select("routes", "shared-names", join_key(" ", namespace, host))
-          return isListed and tostring(since) <= FirstRoute(wildcard).since
-        }
-
-        // Whether the namespace may answer an ACME challenge through `server`. The owner of the host decides, or else
-        // that of the nearest wildcard on a Gateway. Rules without a host own no name, so they do not count.
-        var MayAnswerChallenge = func(namespace string, server string, host string) bool {
-          for name in CoveringHostnames(host) | reject(each => each == "") {
-            d := DecideHost(name)
-            if d.Record.Server == "" or (name != host and d.Record.Server == "Ingress") {
-              continue
-            } else if d.Record.Server == server or d.Solvers contains namespace {
-              return true
-            } else if name == host or server != "Ingress" or not hasOlderName(namespace, host, name) {
-              return false
-            }
-          }
-          return true
+          return giveToGateway(claims, decision, incumbents)
         }
       %%}

@@ -1,3 +1,4 @@
+# The record says who served a host in the previous render, and so who owns it.
 # Each render writes shared-hand-overs.map, and only the next one reads it. Lists are separated by commas.
 #   HOST|owner           the fields of HostRecord, separated by semicolons
 #   HOST|                the Gateway of a host that still has Ingresses
@@ -51,6 +52,7 @@ templateSnippets:
           MapEntry(recordMap, host + "|owner", join(fields, ";"), host + "|" + rank)
         }
 
+        // Whether the Gateway already served the host while it had Ingresses.
         var HasHandOver = func(host string, gateway string) bool {
           return previousMapValue(recordMap, host + "|") == gateway
         }
@@ -69,10 +71,12 @@ templateSnippets:
           }
         }
 
+        // Of KIND/NAMESPACE/NAME. It is "" for "" and "Ingress".
         var NamespaceOf = func(key string) string {
           return split(key + "/", "/")[1]
         }
 
+        // *.example.com for shop.example.com.
         var WildcardOf = func(host string) string {
           if host == "" {
             return ""
@@ -97,10 +101,12 @@ templateSnippets:
           return "*" + ingress.namespace
         }
 
+        // Whether the Ingress's own annotation hands the host over, to any namespace.
         var IsReleased = func(ingress IngressClaim, host string) bool {
           return ingress.handedOver contains host or ingress.handedOver contains ingress.host
         }
 
+        // Whether the Ingress, or a route of its namespace, lists the host in the hand-over annotation.
         var HasConsent = func(ingress IngressClaim, host string, routes []RouteClaim) bool {
           own := routes | filter(each => each.namespace == ingress.namespace and each.isHandedOver)
           return own or IsReleased(ingress, host)

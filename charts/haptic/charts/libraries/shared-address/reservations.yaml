@@ -1,7 +1,8 @@
-# Where the record overrides the age of objects in the ingress and gateway libraries.
+# The ingress and gateway libraries give a contested host or path to the oldest object. These hooks put the owner in the
+# host's record (record.yaml) first.
 templateSnippets:
-  # May set `verdict.isReserved`. An evicted Ingress publishes no paths or
-  # certificates, so that another namespace's Ingress can serve the host alone.
+  # May set `verdict.isReserved`. The namespace with the host's certificate may answer challenges. An evicted Ingress
+  # publishes no paths or certificates, so that another namespace's Ingress can serve the host alone.
   # Inherits: host, ingress, verdict
   ingress-reserved-500-shared-address:
     template: |
@@ -73,6 +74,7 @@ templateSnippets:
           if isListed {
             shared.Publish("shared-names", name, since)
           }
+          // The lowest rank wins, and "!" sorts before every age.
           if ServesRoutesOf(record, namespace) or NamespaceOf(record.CertificateSource) == namespace {
             MapEntry("path-exact.map", route.Host + route.Path, published.Value, "!" + published.Rank)
           } else if isListed and record.Server == "" {

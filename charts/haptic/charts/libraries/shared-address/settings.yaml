@@ -11,6 +11,7 @@
 #   listeners.yaml     finds a host's listeners
 #   hand-over.yaml     the conditions of a hand-over
 #   ownership.yaml     decides who serves a host
+#   challenges.yaml    decides who may answer its ACME challenges
 #   hosts.yaml         turns the decisions into map entries, certificates and the next record
 #   aliases.yaml       the exceptions from a Gateway's wildcard
 #   certificates.yaml  keeps a wildcard's certificate from hiding those of hosts

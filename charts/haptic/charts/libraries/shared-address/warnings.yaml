@@ -6,7 +6,7 @@ templateSnippets:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%- import "util-shared-serving-outcome" for ServingOutcome -%}
-      {%- import "util-shared-types" for OutcomeOf -%}
+      {%- import "util-shared-types" for AttachedRoutes, OutcomeOf -%}
       {%%-
         if claim.address {
           return
@@ -15,17 +15,21 @@ templateSnippets:
         if claim.server {
           outcome = ServingOutcome(claim.host)
         }
-        if not found or claim.server and outcome.gateway == claim.server and not outcome.obstacle {
+        isServedByItsGateway := claim.server and outcome.gateway == claim.server and not outcome.obstacle
+        if not found or isServedByItsGateway {
           return
-        } else if claim.server {
+        }
+        if claim.server {
           obstacle["isHidden"] = true
         } else if not outcome.obstacle {
-          routes := shared.SelectValues("routes", "shared-routes/" + claim.host)
+          // The claim is an Ingress's, and a Gateway has the host.
+          routes := AttachedRoutes(claim.host)
           obstacle["isHidden"], obstacle["isAgreed"] = true, true
           obstacle["isSilent"] = map_extract(routes, "namespace") contains claim.namespace
         }
       -%%}
 
+  # On the shared HTTPS port, an Ingress's TLS settings can affect the route's host.
   # Inherits: claim
   gateway-served-claim-500-shared-address:
     template: |
@@ -56,6 +60,7 @@ templateSnippets:
         }
       -%%}
 
+  # Warns of an Ingress that takes a host from the routes that served it.
   status-patches-603-shared-displaced-routes:
     requires: [ingresses]
     incremental: {source: ingresses, consumes: [routes, shared-hosts], effects: [recordEvent]}
@@ -63,29 +68,31 @@ templateSnippets:
       {%- import "util-gateway-hostnames" for CoveringHostnames -%}
       {%- import "util-shared-claims" for IngressKey -%}
       {%- import "util-shared-record" for ReadRecord -%}
+      {%- import "util-shared-types" -%}
       {%%-
         if renderMode != "admission" {
           return
         }
         // A dry run must not reveal the objects of other namespaces.
-        describe := func(route any) string {
+        describe := func(route RouteClaim) string {
           if route.namespace != item.metadata.namespace {
             return "another namespace's route"
           }
           guards := shared.SelectValues("routes", "shared-guards/" + route.key)
           if not guards {
-            return tostring(route.key)
+            return route.key
           }
           return sprintf("%s (%s)", route.key, join(unique(guards), ", "))
         }
         for _, host := range shared.SelectValues("routes", "shared-hosts/" + IngressKey(item)) {
-          decision, found := shared.Select("shared-hosts", "decisions", "host " + host)
+          outcome, found := OutcomeOf(host)
+          // The host or wildcard whose routes had the requests. Rules without a host take only from one another.
           names := CoveringHostnames(host) | filter(name => (name or not host) and ReadRecord(name).Server != "")
-          if not names or found and not decision.obstacle {
+          if not names or found and not outcome.obstacle {
             continue
           }
           server := ReadRecord(names[0]).Server
-          routes := shared.SelectValues("routes", "shared-routes/" + names[0]) | filter(each => each.gateway == server)
+          routes := AttachedRoutes(names[0]) | filter(each => each.gateway == server)
           if routes {
             const format = "This Ingress takes the whole host %q. " +
               "These routes and their access checks stop applying: %s."
@@ -94,6 +101,7 @@ templateSnippets:
         }
       -%%}
 
+  # Warns of an edit to a Gateway or ListenerSet after which hosts lose their listener.
   status-patches-604-shared-gateways:
     requires: [gatewayClasses, gateways, referenceGrants]
     incremental: {source: gateways, consumes: [routes], effects: [recordEvent]}
