@@ -1,4 +1,4 @@
-# Reads spec.waf of an HAProxyRoutePolicy. It names a policy of the operator, or one in a catalog: a ConfigMap with rules
+# Reads spec.waf of an HAProxyRoutePolicy. It names a policy of the operator, or one in a catalog: a ConfigMap of rules
 # for the agent. A catalog's file is named after its content, and a route names the file, so both change together.
 templateSnippets:
   # Sets policy.waf, and deploys the catalog.

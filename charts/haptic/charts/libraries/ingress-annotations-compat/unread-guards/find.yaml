@@ -1,4 +1,4 @@
-# Finds the unread guards: the access rules among the annotations whose library is off. rule.yaml decides what they close.
+# Finds the unread guards: access rules among annotations whose library is off. rule.yaml decides what they close.
 templateSnippets:
   util-find-unread-guards:
     template: |
