@@ -9,9 +9,7 @@ export const EXTERNAL_FIELDS: readonly string[] = [
   ...Object.keys(capabilitiesOf("3.4")),
   // Traefik's routes and TLS objects.
   ...words(`
-    alpnProtocols certificatesSecrets clientAuth clientAuthType defaultGeneratedCert disableHTTP2 forwardingTimeouts
-    ipAllowList ipWhiteList minVersion mirroring nativeLB passHostHeader rootCAs rootCAsSecrets secretNames
-    serverName serversTransport sniStrict sourceRange syntax weighted
+    clientAuthType defaultGeneratedCert ipAllowList ipWhiteList mirroring secretNames weighted
   `),
   // The content of a ClusterTrustBundle.
   "trustBundle",

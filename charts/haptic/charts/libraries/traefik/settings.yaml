@@ -19,12 +19,19 @@ templatingSettings:
       ignoredPlugins: []
       # Restrictions that may go unenforced, instead of closing routes or refusing clients.
       acceptedDifferences: []
+      # The namespace whose TLSStore and TLSOption named "default" apply to all routes.
+      tlsNamespace: ""
+      # Accepts any certificate from the HTTPS backends that have no ServersTransport.
+      insecureSkipVerify: false
+      # Matches the prefixes of Traefik's Ingresses by segments instead of characters.
+      strictPrefixMatching: false
     settingRules:
       traefik.fileMiddlewares: {open: true}
       traefik.entryPoints: {open: true}
       traefik.entryPoints.*: {fields: {port: "", protocol: "", middlewares: [], asDefault: false, redirectTo: ""}}
 
 templateSnippets:
+  # Rejects invalid settings. routes/own-ports.yaml checks the port numbers.
   features-020-check-traefik:
     template: |
       {%%
@@ -69,6 +76,7 @@ templateSnippets:
         }
       %%}
 
+  # Reads acceptedDifferences.
   util-traefik-differences:
     template: |
       {%%

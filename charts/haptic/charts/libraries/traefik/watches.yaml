@@ -114,6 +114,7 @@ templateSnippets:
   traefik-watch-traefikServices: {requires: [traefikServices], template: traefikServices}
   traefik-watch-containousServices: {requires: [containousServices], template: containousServices}
 
+  # Reads an object from whichever API group has it.
   util-traefik-watches:
     template: |
       {%%
@@ -131,5 +132,23 @@ templateSnippets:
             }
           }
           return nil
+        }
+      %%}
+
+  util-traefik-sources:
+    template: |
+      {%%
+        // The bindings that run an incremental snippet for each object of these kinds, as far as their CRDs exist.
+        // A kind is "ingresses" or a plural such as IngressRoutes.
+        var Sources = func(kinds ...string) string {
+          bindings := map[string]any{}
+          for kind in kinds {
+            for alias in []string{kind, "traefik" + kind, "containous" + kind} {
+              if alias == "ingresses" or templateSnippets contains "traefik-watch-" + alias {
+                bindings[alias] = map[string]any{}
+              }
+            }
+          }
+          return toJSON(bindings)
         }
       %%}

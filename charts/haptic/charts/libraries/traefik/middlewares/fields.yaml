@@ -1,7 +1,8 @@
+# The record of a translated Middleware, and the check of its fields against known-fields.yaml.
 templateSnippets:
   util-traefik-middleware:
     template: |
-      {%- import "util-traefik-differences" for IsAccepted, OrAccept -%}
+      {%- import "util-traefik-differences" -%}
       {%%
         type ResponseHeader record { name, step string }
 
@@ -22,34 +23,41 @@ templateSnippets:
           settings any
         }
 
-        var Unsupported = func(m Middleware, field string, problem string) {
-          if m.problem == "" {
-            m.problem = trimRight("spec." + m.kind + "." + abbreviate(field, 80), ".") + " " + problem
+        var locate = func(middleware Middleware, field string) string {
+          return trimRight("spec." + middleware.kind + "." + abbreviate(field, 80), ".")
+        }
+
+        // Closes the Middleware's routes. Only the first problem is kept.
+        var Unsupported = func(middleware Middleware, field string, problem string) {
+          if middleware.problem == "" {
+            middleware.problem = locate(middleware, field) + " " + problem
           }
         }
 
-        var Invalid = func(m Middleware, field string, problem string) {
-          m.isInvalid = m.isInvalid or m.problem == ""
-          Unsupported(m, field, problem)
+        // The same for a field that Traefik rejects too. Admission denies such a Middleware.
+        var Invalid = func(middleware Middleware, field string, problem string) {
+          middleware.isInvalid = middleware.isInvalid or middleware.problem == ""
+          Unsupported(middleware, field, problem)
         }
 
-        var Ignore = func(m Middleware, field string) {
-          m.ignored = append(m.ignored, trimRight("spec." + m.kind + "." + abbreviate(field, 80), "."))
+        // Notes a field that has no effect here.
+        var Ignore = func(middleware Middleware, field string) {
+          middleware.ignored = append(middleware.ignored, locate(middleware, field))
         }
 
         // Closes the routes, unless the operator has accepted the difference with the field's name.
-        var Unenforced = func(m Middleware, field string, problem string) {
+        var Unenforced = func(middleware Middleware, field string, problem string) {
           if IsAccepted(field) {
-            Ignore(m, field)
+            Ignore(middleware, field)
           } else {
-            Unsupported(m, field, problem + OrAccept(field))
+            Unsupported(middleware, field, problem + OrAccept(field))
           }
         }
       %%}
 
   util-traefik-middleware-fields:
     template: |
-      {%- import "util-route-filters" for IsHeaderValue -%}
+      {%- import "util-route-filters" -%}
       {%- import "util-traefik-middleware" -%}
       {%%
         // An unknown field of these kinds could be a restriction.
@@ -69,6 +77,7 @@ templateSnippets:
           return strip(tostring(value) | replace("\r", " ") | replace("\n", " "))
         }
 
+        // A number or a bool counts as a text too.
         var isScalar = func(value any, kind string) bool {
           _, isList := value.([]any)
           if _, isMap := value.(map[string]any); isMap or isList {
@@ -76,7 +85,8 @@ templateSnippets:
           }
           switch kind {
           case "bool":
-            return toJSON(value) == "true" or toJSON(value) == "false"
+            _, isBool := value.(bool)
+            return isBool
           case "number":
             return regex_search(toJSON(value), `^-?\d{1,15}$`)
           case "name":
@@ -92,6 +102,7 @@ templateSnippets:
           return isMap and isScalar(value.name, "text") and isScalar(value.namespace, "text")
         }
 
+        // `kind` is a key of `expectations`.
         var hasType = func(value any, kind string) bool {
           items, isList := value.([]any)
           entries, isMap := value.(map[string]any)
@@ -111,24 +122,24 @@ templateSnippets:
         }
 
         // Reports the fields that are unknown or have another type. Messages leave out values, which may be secret.
-        var CheckFields = func(m Middleware, settings any) {
+        var CheckFields = func(middleware Middleware, settings any) {
           check := func(field string, value any, kind string) {
             switch {
             case isNil(value) or kind == "tuning" and toJSON(value) == "{}":
-            case kind == "" and guards contains m.kind:
-              Unsupported(m, field, "is not supported. Correct its name, or remove it")
+            case kind == "" and guards contains middleware.kind:
+              Unsupported(middleware, field, "is not supported. Correct its name, or remove it")
             case kind == "" or kind == "tuning":
-              Ignore(m, field)
+              Ignore(middleware, field)
             case not hasType(value, kind):
-              Unsupported(m, field, "must be " + expectations[kind])
+              Unsupported(middleware, field, "must be " + expectations[kind])
             }
           }
           if not hasType(settings, "object") {
-            Invalid(m, "", "must be an object")
+            Invalid(middleware, "", "must be an object")
             return
           }
           for field in keys(settings) {
-            value, known := settings[field], extraContext.traefikMiddlewareFields[m.kind][field]
+            value, known := settings[field], extraContext.traefikMiddlewareFields[middleware.kind][field]
             if not hasType(known, "object") {
               check(field, value, tostring(known))
             } else if not hasType(value, "object") {

@@ -7,21 +7,22 @@ templateSnippets:
     requires: [traefikMiddlewares]
     incremental: {source: traefikMiddlewares, group: route-inputs, effects: [publishValue, recordEvent]}
     template: &publish |
-      {%- import "util-traefik-middleware" for Middleware -%}
-      {%- import "util-traefik-read-middleware" for ReadMiddleware -%}
+      {%- import "util-traefik-middleware" -%}
+      {%- import "util-traefik-read-middleware" -%}
       {%%-
-        m := ReadMiddleware(item)
-        key := m.namespace + "/" + m.name
-        if m.isInvalid and renderMode == "admission" {
-          fail("Middleware " + key + ": " + m.problem + ".")
-        } else if m.problem != "" {
-          recordEvent(item, "InvalidMiddleware", m.problem + ". Routes that use this Middleware return 503.")
-        } else if m.ignored {
-          recordEvent(item, "UnsupportedField", "These settings are ignored: " + abbreviate(join(m.ignored, ", "), 800))
+        middleware := ReadMiddleware(item)
+        key := middleware.namespace + "/" + middleware.name
+        if middleware.isInvalid and renderMode == "admission" {
+          fail("Middleware " + key + ": " + middleware.problem + ".")
+        } else if middleware.problem != "" {
+          recordEvent(item, "InvalidMiddleware", middleware.problem + ". Routes that use this Middleware return 503.")
+        } else if middleware.ignored {
+          recordEvent(item, "UnsupportedField",
+            "These settings are ignored: " + abbreviate(join(middleware.ignored, ", "), 800))
         }
-        shared.Publish("traefik-middlewares", key, m)
-        if m.kind == "ipAllowList" or m.kind == "ipWhiteList" {
-          shared.Publish("traefik-allowed-networks", key, dig(item, "spec", m.kind, "sourceRange"))
+        shared.Publish("traefik-middlewares", key, middleware)
+        if middleware.kind == "ipAllowList" or middleware.kind == "ipWhiteList" {
+          shared.Publish("traefik-allowed-networks", key, dig(item, "spec", middleware.kind, "sourceRange"))
         }
         shared.Publish("traefik-middleware-ids/" + regexp(`[^a-zA-Z\d]+`).ReplaceAll(key, "-"), key, key)
       -%%}
@@ -34,90 +35,94 @@ templateSnippets:
 
   util-traefik-read-middleware:
     template: |
-      {%- import "util-traefik-access" for ReadAllowList, ReadBasicAuth, ReadInFlightLimit, ReadRateLimit -%}
-      {%- import "util-traefik-bodies" for ReadBuffering -%}
-      {%- import "util-traefik-compress" for ReadCompress -%}
-      {%- import "util-traefik-errors" for ReadErrors -%}
-      {%- import "util-traefik-forward-auth" for ReadForwardAuth -%}
-      {%- import "util-traefik-headers" for ReadHeaders -%}
+      {%- import "util-traefik-access" -%}
+      {%- import "util-traefik-bodies" -%}
+      {%- import "util-traefik-compress" -%}
+      {%- import "util-traefik-errors" -%}
+      {%- import "util-traefik-forward-auth" -%}
+      {%- import "util-traefik-headers" -%}
       {%- import "util-traefik-middleware" -%}
-      {%- import "util-traefik-middleware-fields" for CheckFields -%}
-      {%- import "util-traefik-paths" for ReadRedirect, ReadRewrite -%}
+      {%- import "util-traefik-middleware-fields" -%}
+      {%- import "util-traefik-paths" -%}
       {%%
         const maxBytes = 65536
+        // These are ignored, because no guard depends on them.
         var tuningKinds = []string{"circuitBreaker", "contentType", "retry"}
 
-        var readPlugins = func(m Middleware, settings any) {
+        // No plugin can run, so each closes the routes unless the operator has listed it.
+        var readPlugins = func(middleware Middleware, settings any) {
           plugins, _ := settings.(map[string]any)
           if not plugins {
-            Invalid(m, "", "must name a plugin")
+            Invalid(middleware, "", "must name a plugin")
           }
           for name in plugins {
             if extraContext.traefik.ignoredPlugins contains name {
-              Ignore(m, name)
+              Ignore(middleware, name)
             } else if regex_search(name, `(?i)crowdsec|bouncer|geo-?block`) {
               advice := "Define a client list (docs/guides/client-lists.md), and then list the plugin in "
-              Unsupported(m, name, "cannot run here. " + advice + "extraContext.traefik.ignoredPlugins")
+              Unsupported(middleware, name, "cannot run here. " + advice + "extraContext.traefik.ignoredPlugins")
             } else {
-              Unsupported(m, name, "cannot run here. To do without it, list it in extraContext.traefik.ignoredPlugins")
+              Unsupported(middleware, name,
+                "cannot run here. To do without it, list it in extraContext.traefik.ignoredPlugins")
             }
           }
         }
 
-        var translate = func(m Middleware, object any, settings any) {
-          switch m.kind {
+        var translate = func(middleware Middleware, settings any, apiVersion string) {
+          switch middleware.kind {
           case "addPrefix", "stripPrefix", "stripPrefixRegex", "replacePath", "replacePathRegex":
-            ReadRewrite(m, settings)
+            ReadRewrite(middleware, settings)
           case "redirectScheme", "redirectRegex":
-            ReadRedirect(m, settings)
+            ReadRedirect(middleware, settings)
           case "headers":
-            ReadHeaders(m, settings)
+            ReadHeaders(middleware, settings)
           case "ipAllowList", "ipWhiteList":
-            ReadAllowList(m, settings, tostring(object.apiVersion))
+            ReadAllowList(middleware, settings, apiVersion)
           case "basicAuth":
-            ReadBasicAuth(m, settings)
+            ReadBasicAuth(middleware, settings)
           case "forwardAuth":
-            ReadForwardAuth(m, settings)
+            ReadForwardAuth(middleware, settings)
           case "rateLimit":
-            ReadRateLimit(m, settings, tostring(object.apiVersion))
+            ReadRateLimit(middleware, settings, apiVersion)
           case "inFlightReq":
-            ReadInFlightLimit(m, settings, tostring(object.apiVersion))
+            ReadInFlightLimit(middleware, settings, apiVersion)
           case "errors":
-            ReadErrors(m, settings)
+            ReadErrors(middleware, settings)
           case "buffering":
-            ReadBuffering(m, settings)
+            ReadBuffering(middleware, settings)
           case "compress":
-            ReadCompress(m, settings)
+            ReadCompress(middleware, settings)
           case "chain":
-            m.settings = settings
+            middleware.settings = settings
           }
         }
 
+        // Checks the object, and translates it if it has no problem.
         var ReadMiddleware = func(object any) Middleware {
-          m := Middleware{namespace: object.metadata.namespace, name: object.metadata.name}
+          middleware := Middleware{namespace: object.metadata.namespace, name: object.metadata.name}
           spec, _ := object.spec.(map[string]any)
           kinds := keys(spec) | reject(kind => isNil(spec[kind]))
           if len(kinds) != 1 {
-            Invalid(m, "", "must have exactly one kind of middleware. Use a chain for several")
-            return m
+            Invalid(middleware, "", "must have exactly one kind of middleware. Use a chain for several")
+            return middleware
           }
-          m.kind = abbreviate(kinds[0], 80)
+          middleware.kind = abbreviate(kinds[0], 80)
           settings := spec[kinds[0]]
           switch {
-          case m.kind == "plugin":
-            readPlugins(m, settings)
-          case tuningKinds contains m.kind:
-            Ignore(m, "")
-          case extraContext.traefikMiddlewareFields not contains m.kind:
-            Unsupported(m, "", "is not supported. Remove the Middleware from its routes")
+          case middleware.kind == "plugin":
+            readPlugins(middleware, settings)
+          case tuningKinds contains middleware.kind:
+            Ignore(middleware, "")
+          case extraContext.traefikMiddlewareFields not contains middleware.kind:
+            Unsupported(middleware, "", "is not supported. Remove the Middleware from its routes")
           case len(toJSON(settings)) > maxBytes:
-            Unsupported(m, "", "is larger than 64 KiB. Shorten it")
+            Unsupported(middleware, "", "is larger than 64 KiB. Shorten it")
           default:
-            CheckFields(m, settings)
-            if m.problem == "" {
-              translate(m, object, settings)
+            CheckFields(middleware, settings)
+            if middleware.problem == "" {
+              translate(middleware, settings, object.apiVersion)
             }
           }
-          return m
+          return middleware
         }
       %%}

@@ -1,5 +1,7 @@
-# The hosts of the rules that cannot be read. An object can name so many that an entry for each would delay everyone's
-# changes. So they are kept in 256 buckets, by the start of their SHA-256, in the form ",HOST,HOST,".
+# A rule that cannot be read may have been a guard, so its hosts answer 503 in its namespace.
+#
+# An object can name so many hosts that an entry for each would delay everyone's changes. So they are kept in 256
+# buckets, by the start of their SHA-256, in the form ",HOST,HOST,". The published cells are:
 #   route-inputs: traefik-closing                        NAMESPACE, if it has such a rule
 #   route-inputs: traefik-closing-all                    NAMESPACE, with an object whose hosts are too many to list
 #   route-inputs: traefik-closed-hosts/NAMESPACE/BUCKET  each object's name and hosts
@@ -21,25 +23,27 @@ templateSnippets:
             }
           }
           name, _ := shared.Select("route-inputs", "traefik-closing-all", namespace)
-          return tostring(name)
+          return name
         }
       %%}
 
   util-traefik-close-hosts:
     template: |
-      {%- import "ingress-reservations" for IsReserved -%}
-      {%- import "util-publish" for MapEntry -%}
-      {%- import "util-route-filters" for Filter -%}
-      {%- import "util-route-owner" for OwnerID -%}
-      {%- import "util-stored-text" for StoreText -%}
-      {%- import "util-traefik-matches" for HostCondition, RuleMatch -%}
-      {%- import "util-traefik-read" for IngressRoute -%}
+      {%- import "ingress-reservations" -%}
+      {%- import "util-publish" -%}
+      {%- import "util-route-filters" -%}
+      {%- import "util-route-owner" -%}
+      {%- import "util-stored-text" -%}
+      {%- import "util-traefik-matches" -%}
+      {%- import "util-traefik-read" -%}
       {%%
+        // Up to this many hosts get a match each.
         const shortList = 50
 
-        // These matches name no host, so they take no requests from another namespace's rules for the host.
-        var ClosingMatches = func(read IngressRoute) []RuleMatch {
-          owner := OwnerID("ingressroute", read.Object)
+        // Writes the object's buckets to the map, and returns the matches for the requests to those hosts.
+        // The matches name no host, so they take no requests from another namespace's rules for the host.
+        var ClosingMatches = func(parsed IngressRoute) []RuleMatch {
+          owner := OwnerID("ingressroute", parsed.Object)
           list, _ := shared.Select("route-inputs", "traefik-closed-lists", owner)
           prefix := "closed/" + sha256(owner)[:16] + "/"
           for bucket in keys(list.buckets) {
@@ -55,10 +59,10 @@ templateSnippets:
           }
           if list.isPartial {
             add("", "")
-          } else if read.Unread != "" or len(read.ClosedHosts) > shortList {
+          } else if parsed.Unread != "" or len(parsed.ClosedHosts) > shortList {
             add(Filter("if_listed_host", prefix, extraContext.reserveHosts == true), "")
           } else {
-            for host in read.ClosedHosts | reject(each => each == "" or IsReserved(read.View, each)) {
+            for host in parsed.ClosedHosts | reject(each => each == "" or IsReserved(parsed.View, each)) {
               condition, pattern := HostCondition(host)
               add(condition + Filter("if_listed_host", prefix, false), pattern)
             }
@@ -69,19 +73,21 @@ templateSnippets:
 
   util-traefik-list-closed-hosts:
     template: |
-      {%- import "util-route-owner" for OwnerID -%}
-      {%- import "util-traefik-parser" for HostArguments, IsHostName -%}
-      {%- import "util-traefik-read" for IngressRoute -%}
+      {%- import "util-route-owner" -%}
+      {%- import "util-traefik-parser" -%}
+      {%- import "util-traefik-read" -%}
+      {%- import "util-traefik-records" -%}
       {%%
         // As many as the work budget allows.
         const maxHosts = 80000
 
         type ClosedList record { buckets map[string]string; isPartial bool }
 
-        var PublishClosedHosts = func(read IngressRoute) {
-          meta, buckets := read.Object.metadata, map[string]string{}
-          unread, isComplete := HostArguments(read.Unread, maxHosts)
-          for host in read.ClosedHosts {
+        // Sorts the hosts into buckets, one stage before the routes.
+        var PublishClosedHosts = func(parsed IngressRoute) {
+          meta, buckets := parsed.Object.metadata, map[string]string{}
+          unread, isComplete := HostArguments(parsed.Unread, maxHosts)
+          for host in parsed.ClosedHosts {
             buckets[sha256(host)[:2]] += "," + host
           }
           for host in unread {
@@ -95,7 +101,7 @@ templateSnippets:
             shared.Publish("traefik-closed-hosts/" + meta.namespace + "/" + bucket, meta.name, list)
           }
           list := ClosedList{buckets: buckets, isPartial: not isComplete}
-          shared.Publish("traefik-closed-lists", OwnerID("ingressroute", read.Object), list)
+          shared.Publish("traefik-closed-lists", OwnerID("ingressroute", parsed.Object), list)
           shared.Publish("traefik-closing", meta.namespace, true)
           if not isComplete {
             shared.Publish("traefik-closing-all", meta.namespace, meta.name)
@@ -107,7 +113,7 @@ templateSnippets:
   # Inherits: published
   ingress-announce-620-traefik-wildcards:
     template: |
-      {%- import "util-publish" for MapEntry -%}
+      {%- import "util-publish" -%}
       {%%-
         route := published.Route
         if extraContext.reserveHosts and hasPrefix(route.Host, "*") {
@@ -116,9 +122,10 @@ templateSnippets:
         }
       -%%}
 
+  # Sends the requests whose host may be closed through the matcher in Lua.
   frontend-matchers-advanced-010-traefik-closed-hosts:
     template: |
-      {% import "util-optional-maps" for MapPath %}
+      {% import "util-optional-maps" %}
       {% data := "map_str(" + MapPath("annotation-data") + ")" %}
       {% const mayBeClosed = "haptic_closes_hosts haptic_has_wildcard haptic_chose_ingress haptic_closed_bucket" -%}
           # A wildcard Ingress must not get the requests for a host that an unreadable rule closes.

@@ -1,5 +1,5 @@
-# Traefik installations have entry points for SSH and for private routes, and accept a PROXY header without requiring
-# it.
+# Selects the entry points of a route, and redirects those with redirectTo. own-ports.yaml has the further ports, which
+# Traefik installations use for SSH and for private routes.
 #
 # - An entry point for HTTP or HTTPS is another bind of the usual frontend, so it has the same guards, limits and logs.
 #   A rule's condition names its ports.
@@ -15,10 +15,11 @@
 templateSnippets:
   util-traefik-entry-points:
     template: |
-      {%- import "util-traefik-own-ports" for ProtocolOf -%}
+      {%- import "util-object-records" -%}
+      {%- import "util-traefik-own-ports" -%}
       {%%
         // The entry points that serve a route, of those that it names. A route with TLS takes no plain requests.
-        var SelectEntryPoints = func(object any, field string, names []string, hasTLS bool) []string {
+        var SelectEntryPoints = func(object KubeObject, field string, names []string, hasTLS bool) []string {
           known := extraContext.traefik.entryPoints
           if not names {
             names = keys(known) | filter(name => known[name].asDefault)
@@ -41,6 +42,7 @@ templateSnippets:
           return selected
         }
 
+        // The distinct ports of these entry points: http, https or numbers.
         var PortsOf = func(entryPoints []string) []string {
           return sort_strings(unique(entryPoints | map(name => tostring(extraContext.traefik.entryPoints[name].port))))
         }
@@ -49,15 +51,15 @@ templateSnippets:
   # An entry point with redirectTo sends all requests of its port to HTTPS, apart from ACME challenges.
   traefik-entry-point-redirect:
     template: |
-      {%- import "util-acme" for AcmeChallengePath -%}
-      {%- import "util-reason" for Reason -%}
-      {%- import "util-traefik-own-ports" for HasOwnPort, OwnPorts, ProtocolOf -%}
+      {%- import "util-acme" -%}
+      {%- import "util-reason" -%}
+      {%- import "util-traefik-own-ports" -%}
       {%%-
         entryPoints := extraContext.traefik.entryPoints
         for name in keys(entryPoints) | filter(each => entryPoints[each].redirectTo) {
           port := tostring(entryPoints[name].redirectTo)
           if entryPoints[port].port == "https" {
-            port = ":" + tostring(extraContext.publicPorts.https)
+            port = ":" + extraContext.publicPorts.https
           }
           if ProtocolOf(name) != "http" or not regex_search(port, `^:[1-9]\d{0,4}$`) {
             const advice = " must lead from HTTP to an entry point with the port https, or to a :PORT."

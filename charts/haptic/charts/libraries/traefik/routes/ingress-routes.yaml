@@ -1,41 +1,43 @@
+# Serves IngressRoutes: each match of a rule becomes a route with its Middlewares and Services.
 templateSnippets:
+  # Publishes what the routes of other objects depend on: ages, prefixes, closed hosts and TLS.
   route-inputs-800-traefik-ingress-routes:
     incremental:
       bindingsTemplate: &ingressRoutes |
-        {%- import "util-traefik-sources" for Sources -%}
+        {%- import "util-traefik-sources" -%}
         {{- Sources("IngressRoutes") -}}
       group: route-inputs
       effects: [publishValue, recordEvent, registerFile]
       runsWhenRejected: true
     template: |
-      {%- import "util-names" for AgeRank -%}
-      {%- import "util-traefik-entry-points" for PortsOf -%}
-      {%- import "util-traefik-ingress-view" for IsSelected -%}
-      {%- import "util-traefik-list-closed-hosts" for PublishClosedHosts -%}
-      {%- import "util-traefik-publish-rules" for AnnounceMatch, PriorityOf, Router -%}
-      {%- import "util-traefik-read" for ReadIngressRoute -%}
-      {%- import "util-traefik-services" for IsDashboard -%}
-      {%- import "util-traefik-tls-options" for OptionOfRoute, PublishTLSInputs -%}
+      {%- import "util-names" -%}
+      {%- import "util-traefik-entry-points" -%}
+      {%- import "util-traefik-ingress-view" -%}
+      {%- import "util-traefik-list-closed-hosts" -%}
+      {%- import "util-traefik-publish-rules" -%}
+      {%- import "util-traefik-publish-view" -%}
+      {%- import "util-traefik-read" -%}
+      {%- import "util-traefik-services" -%}
+      {%- import "util-traefik-tls-options" -%}
       {%%-
         if not IsSelected(item) {
           return
         }
-        read := ReadIngressRoute(item)
-        view, rank := read.View, AgeRank(item)
-        for _, rule := range view.spec.rules {
+        parsed := ReadIngressRoute(item)
+        view, rank := parsed.View, AgeRank(item)
+        for rule in view.spec.rules {
           shared.PublishRanked("traefik-ages", view.metadata.namespace + " " + rule.host, rank, rank)
         }
-        for rule in read.Rules | reject(each => IsDashboard(read.Object, each.Field, each.Spec.services)) {
-          router := Router{Ingress: view, Ports: PortsOf(read.EntryPoints), Priority: PriorityOf(rule.Spec)}
+        for rule in parsed.Rules | reject(each => IsDashboard(parsed.Object, each.Field, each.Spec.services)) {
+          router := Router{Ingress: view, Ports: PortsOf(parsed.EntryPoints), Priority: PriorityOf(rule.Spec)}
           for match in rule.Matches {
             AnnounceMatch(router, match)
           }
         }
-        if read.ClosedHosts or read.Unread {
-          PublishClosedHosts(read)
+        if parsed.ClosedHosts or parsed.Unread {
+          PublishClosedHosts(parsed)
         }
-        _ = render "traefik-view-inputs" inherit_context
-        PublishTLSInputs(view, OptionOfRoute(read.Object, read.EntryPoints))
+        PublishViewInputs(view, OptionOfRoute(parsed.Object, parsed.EntryPoints))
       -%%}
 
   routes-800-traefik-ingress-routes:
@@ -47,9 +49,9 @@ templateSnippets:
       # A rejected IngressRoute keeps its rules and certificates, and answers 503.
       runsWhenRejected: true
     template: |
-      {%- import "util-traefik-ingress-routes" for PublishIngressRoute -%}
-      {%- import "util-traefik-ingress-view" for IsSelected -%}
-      {%- import "util-traefik-read" for ReadIngressRoute -%}
+      {%- import "util-traefik-ingress-routes" -%}
+      {%- import "util-traefik-ingress-view" -%}
+      {%- import "util-traefik-read" -%}
       {%%-
         if IsSelected(item) {
           PublishIngressRoute(ReadIngressRoute(item))
@@ -58,144 +60,156 @@ templateSnippets:
 
   util-traefik-ingress-routes:
     template: |
-      {%- import "ingress-reservations" for IsReserved -%}
-      {%- import "util-annotate-route" for AnnotateRoute -%}
+      {%- import "ingress-reservations" -%}
+      {%- import "util-annotate-route" -%}
       {%- import "util-annotation-contexts" for NewRouteContext -%}
-      {%- import "util-enforce-unread-guards" for CheckUnreadGuards -%}
-      {%- import "util-names" for AgeRank -%}
-      {%- import "util-read-annotations" for ReadLayers -%}
-      {%- import "util-route" for Route -%}
-      {%- import "util-route-layers" for HostLayer, Layer -%}
-      {%- import "util-route-owner" for OwnerID -%}
-      {%- import "util-traefik-close-hosts" for ClosingMatches -%}
-      {%- import "util-traefik-closed-hosts" for ClosedBy -%}
-      {%- import "util-traefik-entry-points" for PortsOf -%}
-      {%- import "util-traefik-fields" for CheckFields, CloseRoute -%}
-      {%- import "util-traefik-ingress-view" for PublishKind -%}
-      {%- import "util-traefik-matches" for RuleMatch -%}
-      {%- import "util-traefik-middlewares" for MiddlewareUse, UseMiddlewares -%}
-      {%- import "util-traefik-publish-rules" for PriorityOf, PublishMatch, Router, TopPriority -%}
-      {%- import "util-traefik-read" for IngressRoute, Rule -%}
-      {%- import "util-traefik-services" for IsDashboard, RuleTarget, UseServices -%}
-      {%- import "util-traefik-tls-flags" for TLSFlags -%}
-      {%- import "util-traefik-tls-options" for OptionOfRoute, TLSOption, WithTLSOption -%}
+      {%- import "util-annotation-records" -%}
+      {%- import "util-enforce-unread-guards" -%}
+      {%- import "util-ingress-records" -%}
+      {%- import "util-names" -%}
+      {%- import "util-read-annotations" -%}
+      {%- import "util-route" -%}
+      {%- import "util-route-layers" -%}
+      {%- import "util-route-owner" -%}
+      {%- import "util-route-records" -%}
+      {%- import "util-traefik-close-hosts" -%}
+      {%- import "util-traefik-closed-hosts" -%}
+      {%- import "util-traefik-entry-points" -%}
+      {%- import "util-traefik-fields" -%}
+      {%- import "util-traefik-ingress-view" -%}
+      {%- import "util-traefik-matches" -%}
+      {%- import "util-traefik-middlewares" -%}
+      {%- import "util-traefik-publish-rules" -%}
+      {%- import "util-traefik-publish-view" -%}
+      {%- import "util-traefik-read" -%}
+      {%- import "util-traefik-records" -%}
+      {%- import "util-traefik-services" -%}
+      {%- import "util-traefik-tls-flags" -%}
+      {%- import "util-traefik-tls-options" -%}
       {%%
-        // The context of the object's annotations, its host's defaults, routeDefaults and its TLSOption, or nil.
-        var readSettings = func(view any, layer Layer, option TLSOption) map[string]any {
-          var a map[string]any
+        // Combines the object's annotations, its host's defaults, routeDefaults and its TLSOption. nil if none applies.
+        var readAnnotations = func(view IngressObject, layer Layer, option TLSOption) Annotations {
+          var annotations Annotations
           if not renderSubject.rejected and (view.metadata.annotations or extraContext.routeDefaults or layer.Values) {
-            if found := ReadLayers("ingressroute", view, layer); found.settings or found.closed or found.unreadGuards {
-              a = found
-            }
+            annotations = ReadLayers("ingressroute", view, layer)
           }
-          return WithTLSOption(a, view, option)
+          if annotations.settings or annotations.closed or annotations.unreadGuards {
+            return WithTLSOption(annotations, view, option)
+          }
+          return WithTLSOption(nil, view, option)
         }
 
-        var checkSpec = func(object any) bool {
+        // Reports unsupported fields, and returns false if one may be a guard.
+        var checkSpec = func(object TraefikRoute) bool {
           const ofACME = "certResolver domains"
           isTLSKnown := CheckFields(object, "spec.tls", object.spec.tls, "secretName options store", ofACME)
           return CheckFields(object, "spec", object.spec, "entryPoints ingressClassName routes tls", "") and isTLSKnown
         }
 
         // Returns the steps of the rule's Middlewares, the types to compress, and whether the rule can be enforced.
-        var stepsOf = func(read IngressRoute, rule Rule) (string, string, bool) {
+        var stepsOf = func(parsed IngressRoute, rule Rule) (string, string, bool) {
           chain := UseMiddlewares(MiddlewareUse{
-            Object: read.Object, Kind: "ingressroute", Rank: AgeRank(read.Object), EntryPoints: read.EntryPoints,
-            Field: rule.Field + ".middlewares", References: toSlice(rule.Spec.middlewares),
+            Object: parsed.Object, Kind: "ingressroute", Rank: AgeRank(parsed.Object), EntryPoints: parsed.EntryPoints,
+            Field: rule.Field + ".middlewares", References: rule.Spec.middlewares,
           })
           const fields = "kind match middlewares priority services syntax"
-          isKnown := CheckFields(read.Object, rule.Field, rule.Spec, fields, "observability respondingTimeouts")
+          isKnown := CheckFields(parsed.Object, rule.Field, rule.Spec, fields, "observability respondingTimeouts")
           return chain.Steps, chain.CompressedTypes, isKnown and chain.Problem == ""
         }
 
         // Gives the route its backend and its steps: those of HAPTIC's settings, the Middlewares, and then the split.
-        var completeRoute = func(ingress any, route map[string]any, a map[string]any, target RuleTarget, steps string) {
-          route["backend"], route["serviceBackend"] = target.Backend, target.Backend
-          if a {
-            options := map[string]any{"annotations": a, "ownAnnotations": a, "serverOpts": target.ServerOptions}
-            var path any = map[string]any{"path": route.path, "backend": target.Reference}
-            AnnotateRoute(NewRouteContext(ingress, options, path, route, AgeRank(ingress)))
+        var completeRoute = func(
+          view IngressObject, route RouteView, annotations Annotations, target RuleTarget, steps string,
+        ) {
+          route.backend, route.serviceBackend = target.Backend, target.Backend
+          if annotations {
+            options := IngressOptions{
+              annotations: annotations, ownAnnotations: annotations, serverOpts: target.ServerOptions,
+            }
+            path := IngressPath{path: route.path, backend: target.Reference}
+            AnnotateRoute(NewRouteContext(view, options, path, route, AgeRank(view)))
           }
           if not route.closed {
-            route["policy"] = tostring(route.policy) + steps + target.Steps
+            route.policy += steps + target.Steps
           }
-          guards := toSlice(a.unreadGuards)
-          if guards and CheckUnreadGuards(ingress, guards, route, route.policy, a.settings, a.sources) != "" {
-            CloseRoute(route)
+          if guards := toSlice(annotations.unreadGuards); guards {
+            if CheckUnreadGuards(view, guards, route, route.policy, annotations.settings, annotations.sources) != "" {
+              CloseRoute(route)
+            }
           }
         }
 
-        var routerOf = func(read IngressRoute, route map[string]any) Router {
+        var routerOf = func(parsed IngressRoute, route RouteView) Router {
           return Router{
-            Ingress: read.View, Rank: AgeRank(read.Object), Ports: PortsOf(read.EntryPoints),
+            Ingress: parsed.View, Rank: AgeRank(parsed.Object), Ports: PortsOf(parsed.EntryPoints),
             Route: Route{route.id, route.backend, toStringSlice(route.flags), route.policy},
           }
         }
 
-        var publishRule = func(read IngressRoute, rule Rule, own map[string]any, option TLSOption, isOpen bool) {
-          view := read.View
-          namespace := tostring(view.metadata.namespace)
+        // Publishes a route for each match. `own` applies unless the host has defaults. Without `isOpen`, all get 503.
+        var publishRule = func(parsed IngressRoute, rule Rule, own Annotations, option TLSOption, isOpen bool) {
+          view := parsed.View
+          namespace := view.metadata.namespace
           var steps, compressedTypes string
-          targetFor := func(a map[string]any) RuleTarget {
-            options := map[string]any{"annotations": a, "compressedTypes": compressedTypes}
+          targetFor := func(annotations Annotations) RuleTarget {
+            options := IngressOptions{annotations: annotations, compressedTypes: compressedTypes}
             return UseServices(view, rule.Field, rule.Spec.services, options)
           }
           var ownTarget RuleTarget
           if isOpen {
-            steps, compressedTypes, isOpen = stepsOf(read, rule)
+            steps, compressedTypes, isOpen = stepsOf(parsed, rule)
             ownTarget = targetFor(own)
           }
           for match in rule.Matches | reject(each => IsReserved(view, each.Host)) {
-            a, target := own, ownTarget
+            annotations, target := own, ownTarget
             if layer := HostLayer(namespace, match.Host); layer.Values and isOpen {
-              a = readSettings(view, layer, option)
-              target = targetFor(a)
+              annotations = readAnnotations(view, layer, option)
+              target = targetFor(annotations)
             }
             suffix := sha256(join_key(" ", match.Host, match.PathType, match.Path, match.Conditions))[:8]
-            route := map[string]any{
-              "id": OwnerID("ingressroute", view) + "/" + suffix,
-              "flags": TLSFlags(view, option, match.Host, read.EntryPoints),
-              "host": match.Host, "path": match.Path, "match": match.PathType,
+            route := RouteView{
+              id: OwnerID("ingressroute", view) + "/" + suffix,
+              flags: TLSFlags(view, option, match.Host, parsed.EntryPoints),
+              host: match.Host, path: match.Path, match: match.PathType,
             }
             if isOpen and target.Backend != "" and ClosedBy(namespace, match.Host) == "" {
-              completeRoute(view, route, a, target, steps)
+              completeRoute(view, route, annotations, target, steps)
             } else {
               CloseRoute(route)
             }
-            router := routerOf(read, route)
+            router := routerOf(parsed, route)
             router.Position, router.Priority = rule.Position, PriorityOf(rule.Spec)
-            router.HasPriority = not not rule.Spec.priority
+            router.HasPriority = tofloat(rule.Spec.priority) != 0
             PublishMatch(router, match)
           }
         }
 
         // The namespace's routes for the host close themselves. This takes the requests that no rule for the host
         // matches.
-        var closeHosts = func(read IngressRoute) {
-          owner := OwnerID("ingressroute", read.Object)
-          route := map[string]any{"id": owner + "/invalid"}
+        var closeHosts = func(parsed IngressRoute) {
+          route := RouteView{id: OwnerID("ingressroute", parsed.Object) + "/invalid"}
           CloseRoute(route)
-          router := routerOf(read, route)
+          router := routerOf(parsed, route)
           router.Priority = TopPriority
-          for match in ClosingMatches(read) {
+          for match in ClosingMatches(parsed) {
             PublishMatch(router, match)
           }
         }
 
-        var PublishIngressRoute = func(read IngressRoute) {
-          object, view := read.Object, read.View
-          option := OptionOfRoute(object, read.EntryPoints)
-          own := readSettings(view, Layer{}, option)
-          isOpen := not renderSubject.rejected and not read.IsTooLarge and checkSpec(object)
-          for rule in read.Rules | reject(each => IsDashboard(object, each.Field, each.Spec.services)) {
-            publishRule(read, rule, own, option, isOpen and not rule.IsClosed)
+        var PublishIngressRoute = func(parsed IngressRoute) {
+          object, view := parsed.Object, parsed.View
+          option := OptionOfRoute(object, parsed.EntryPoints)
+          own := readAnnotations(view, Layer{}, option)
+          isOpen := not renderSubject.rejected and not parsed.IsTooLarge and checkSpec(object)
+          for rule in parsed.Rules | reject(each => IsDashboard(object, each.Field, each.Spec.services)) {
+            publishRule(parsed, rule, own, option, isOpen and not rule.IsClosed)
           }
-          if read.ClosedHosts or read.Unread {
-            closeHosts(read)
+          if parsed.ClosedHosts or parsed.Unread {
+            closeHosts(parsed)
           }
           if view.spec.tls or option.Settings {
             PublishKind(object)
           }
-          _ = render "traefik-view-certificates" inherit_context
+          PublishViewCertificates(view, option, own)
         }
       %%}

@@ -1,8 +1,9 @@
-# An entry point whose `port` is a number has that port of the pods to itself. One for HTTP or HTTPS is a further bind
-# of the usual frontend, and txn.haptic_port has its number. One for TCP is a frontend with a single route.
+# An entry point whose `port` is a number has that port of the pods to itself. This file reads and checks those ports,
+# and binds.yaml opens them.
 templateSnippets:
   util-traefik-own-ports:
     template: |
+      {%- import "util-traefik-records" -%}
       {%%
         // http, https or tcp. "" for an unknown entry point.
         var ProtocolOf = func(name string) string {
@@ -11,9 +12,10 @@ templateSnippets:
         }
 
         var HasOwnPort = func(name string) bool {
-          return isdigit(tostring(extraContext.traefik.entryPoints[name].port))
+          return isdigit(extraContext.traefik.entryPoints[name].port)
         }
 
+        // The port numbers of the entry points with these protocols.
         var OwnPorts = func(protocols ...string) []string {
           known := extraContext.traefik.entryPoints
           names := keys(known) | filter(name => HasOwnPort(name) and protocols contains ProtocolOf(name))
@@ -34,7 +36,7 @@ templateSnippets:
         }
 
         // The ports of an IngressRouteTCP without TLS. Unlike in Traefik, it must name its entry points.
-        var TCPPortsOf = func(object any) []string {
+        var TCPPortsOf = func(object TraefikRoute) []string {
           if not isNil(object.spec.tls) {
             return nil
           }
@@ -43,9 +45,10 @@ templateSnippets:
         }
       %%}
 
+  # Rejects a port that is out of range or taken.
   features-021-check-traefik-ports:
     template: |
-      {%- import "util-traefik-own-ports" for HasOwnPort -%}
+      {%- import "util-traefik-own-ports" -%}
       {%%-
         entryPoints, taken := extraContext.traefik.entryPoints, map[string]string{}
         for name, port := range merge(extraContext.ports, extraContext.gateway.sidecarPorts) {
@@ -70,65 +73,3 @@ templateSnippets:
           }
         }
       -%%}
-
-  private-ports-600-traefik:
-    template: |
-      {%- import "util-traefik-own-ports" for OwnPorts -%}
-      {%- for port in OwnPorts("http", "https", "tcp") %}{{ port }} {% end -%}
-
-  http-bind-extra-600-traefik:
-    template: |
-      {% import "util-bind" for Bind %}
-      {% import "util-traefik-own-ports" for OwnPorts %}
-      {% for port in OwnPorts("http") %}
-          {{ Bind(toint(port)) }} name entry-{{ port }}
-      {% end %}
-
-  # Inherits: ssl
-  ssl-further-binds-600-traefik:
-    template: |
-      {% import "util-bind" for Bind %}
-      {% import "util-traefik-own-ports" for OwnPorts %}
-      {% for port in OwnPorts("https") %}
-          {{ Bind(toint(port)) }} name entry-{{ port }} {{ ssl }} alpn h2,http/1.1
-      {% end %}
-
-  frontend-after-routing-600-traefik-ports:
-    template: |
-      {% import "util-reason" for Reason %}
-      {% import "util-traefik-own-ports" for OwnPorts %}
-      {% if ports := OwnPorts("http", "https"); ports %}
-          {% const refuse = "http-request deny deny_status 404 if" %}
-          {% const onPort, hasFlag = "var(txn.haptic_port) -m str", "var(txn.path_match),field(4,:) -m sub" %}
-          # An entry point's own port serves only its routes, and a private route no other port.
-          {% for port in ports %}
-          {{ refuse }} { {{ onPort }} {{ port }} } !{ {{ hasFlag }} ,port-{{ port }}, } {{ Reason("no_route") }}
-          {% end %}
-          {{ refuse }} { {{ onPort }} http https } { {{ hasFlag }} ,private, } {{ Reason("no_route") }}
-      {% end %}
-
-  client-frontends-600-traefik:
-    template: |
-      {% import "util-traefik-own-ports" for OwnPorts %}
-      {% for port in OwnPorts("tcp") %}haptic-entry-{{ port }} {% end %}
-
-  frontends-320-traefik-tcp-ports:
-    template: |
-      {% import "util-bind" for Bind %}
-      {% import "util-register-map" for RegisterMap %}
-      {% import "util-traefik-own-ports" for OwnPorts %}
-      {% if ports := OwnPorts("tcp"); ports %}
-      {% const name = "tcp-ports.map" -%}
-      {% backends := RegisterMap(name, incremental_ranked_text_fragment("routes", name), false) %}
-      {% planRegistry.MapFields(name, map[string]any{"backends": []string{`(.+)`}}) %}
-      {% for port in ports %}
-
-      frontend haptic-entry-{{ port }} from haptic-tcp
-          {{ Bind(toint(port)) }}
-      {{ render "frontend-connection" }}
-          tcp-request content set-var(txn.backend_name) str({{ port }}),map_str({{ backends }})
-          tcp-request content reject unless { var(txn.backend_name) -m found }
-      {{ render "frontend-tcp-overload" }}
-          use_backend %[var(txn.backend_name)]
-      {% end %}
-      {% end %}

@@ -1,33 +1,41 @@
-# The `services` of a rule.
+# Turns the `services` of a rule into backends, and into the step that splits requests among them.
+# A TraefikService is resolved to the Services at its leaves.
 templateSnippets:
   util-traefik-services:
     template: |
-      {%- import "ingress-backend" for BackendOptions -%}
-      {%- import "util-names" for IsHeaderName -%}
-      {%- import "util-route-backends" for Choice, RespondStep, Response, SplitStep -%}
-      {%- import "util-route-sessions" for Session, SessionChoice, SessionStep, WithSessions -%}
-      {%- import "util-permitted-backend" for UsePermittedService -%}
-      {%- import "util-traefik-fields" for CheckFields, ReportClosed, ReportIgnored -%}
-      {%- import "util-traefik-lookup" for CrossNamespaceAdvice, LookUp -%}
-      {%- import "util-traefik-types" for CheckObjectTypes, CheckReferenceTypes -%}
+      {%- import "ingress-backend" -%}
+      {%- import "util-ingress-records" -%}
+      {%- import "util-names" -%}
+      {%- import "util-object-records" -%}
+      {%- import "util-permitted-backend" -%}
+      {%- import "util-route-backends" -%}
+      {%- import "util-route-records" -%}
+      {%- import "util-route-sessions" -%}
+      {%- import "util-traefik-fields" -%}
+      {%- import "util-traefik-lookup" -%}
+      {%- import "util-traefik-records" -%}
+      {%- import "util-traefik-types" -%}
       {%%
         type RuleTarget struct {
           // Backend is "" if the rule must be closed. Steps choose among several, or prepare the request for it.
           Backend, Steps string
           // Of the first Service: the backend of an Ingress's path, and the options for UseService.
-          Reference, ServerOptions any
+          Reference IngressBackend
+          ServerOptions BackendSpec
         }
+
+        type traefikService record { kind string; metadata ObjectMeta; spec any }
 
         // A Service, with its share of the rule's requests. `From` is the object that names it, and `Sticky` the
         // first TraefikService on the way that keeps a client on one Service.
-        type leaf struct { From, Spec any; Field string; Share float64; Sticky any }
+        type leaf struct { From KubeObject; Spec ServiceSpec; Field string; Share float64; Sticky traefikService }
 
         const maxDepth, maxReferences = 8, 100
         const serviceFields = "kind name namespace nativeLB passHostHeader port scheme serversTransport sticky weight"
         const tuningFields = "healthCheck nodePortLB passiveHealthCheck responseForwarding strategy"
 
         // Whether the rule leads to a part of Traefik itself, and is skipped.
-        var IsDashboard = func(object any, field string, services any) bool {
+        var IsDashboard = func(object KubeObject, field string, services any) bool {
           names := toSlice(services) | map(each => tostring(each.name))
           if len(names) != 1 or not hasSuffix(names[0], "@internal") or names[0] == "noop@internal" {
             return false
@@ -36,18 +44,18 @@ templateSnippets:
           return true
         }
 
-        var weightOf = func(service any) float64 {
+        var weightOf = func(service ServiceSpec) float64 {
           return max(0.0, tofloat(fallback(service.weight, 1)))
         }
 
         // The entries that a TraefikService leads to, or false. Of a mirroring one, that is only its main Service.
-        var childrenOf = func(object any, location string, service any) ([]any, bool) {
+        var childrenOf = func(object KubeObject, location string, service traefikService) ([]ServiceSpec, bool) {
           if not CheckObjectTypes(object, "InvalidBackend", service) {
             return nil, false
           } else if not service.spec.mirroring {
             isKnown := CheckFields(object, location, service.spec, "weighted", "") and
               CheckFields(object, location + ".weighted", service.spec.weighted, "services sticky", "")
-            return toSlice(service.spec.weighted.services), isKnown
+            return service.spec.weighted.services, isKnown
           }
           main := merge(service.spec.mirroring, nil)
           if main.mirrors {
@@ -56,14 +64,15 @@ templateSnippets:
           for field in []string{"maxBodySize", "mirrorBody", "mirrors", "weight"} {
             delete(main, field)
           }
-          return []any{main}, CheckFields(object, location, service.spec, "mirroring", "")
+          return []ServiceSpec{main}, CheckFields(object, location, service.spec, "mirroring", "")
         }
 
         // Resolves TraefikServices. Returns nil if one cannot be used.
-        var listLeaves = func(object any, field string, services any) []leaf {
+        var listLeaves = func(object KubeObject, field string, services []ServiceSpec) []leaf {
           leaves, count := []leaf{}, 0
-          var visit func(leaf, []any, int) bool
-          visit = func(parent leaf, children []any, depth int) bool {
+          // Adds the leaves below `parent`, and returns false after reporting a problem.
+          var visit func(leaf, []ServiceSpec, int) bool
+          visit = func(parent leaf, children []ServiceSpec, depth int) bool {
             count += len(children)
             if not children or depth > maxDepth or count > maxReferences {
               const format = ".services is empty, has a cycle or leads to more than %d Services. Correct the list"
@@ -78,7 +87,9 @@ templateSnippets:
               total += weightOf(child)
             }
             for i, spec := range children {
-              child := leaf{parent.From, spec, parent.Field + sprintf(".services[%d]", i), parent.Share, parent.Sticky}
+              child := parent
+              child.Spec = spec
+              child.Field += sprintf(".services[%d]", i)
               // Traefik ignores the weight of a rule's only Service.
               if len(children) > 1 or depth > 0 {
                 child.Share *= weightOf(spec) / max(total, 1.0)
@@ -106,14 +117,14 @@ templateSnippets:
             }
             return true
           }
-          if not visit(leaf{object, nil, field, 1.0, nil}, toSlice(services), 0) {
+          if not visit(leaf{From: object, Field: field, Share: 1}, services, 0) {
             return nil
           }
           return leaves
         }
 
         // The namespace of a Service that `from` names, or "" if it may not.
-        var ServiceNamespace = func(object any, field string, from any, service any) string {
+        var ServiceNamespace = func(object KubeObject, field string, from KubeObject, service ServiceSpec) string {
           if not service.namespace or service.namespace == from.metadata.namespace {
             return from.metadata.namespace
           } else if extraContext.traefik.allowCrossNamespace {
@@ -125,42 +136,42 @@ templateSnippets:
         }
 
         // The path of an Ingress with this entry of `services` as its backend.
-        var PathTo = func(service any) any {
-          port := map[string]any{"name": tostring(service.port)}
+        var PathTo = func(service ServiceSpec) IngressPath {
+          port := IngressPort{name: tostring(service.port)}
           if isdigit(port.name) {
-            port = map[string]any{"number": toint(service.port)}
+            port = IngressPort{number: toint(service.port)}
           }
-          reference := map[string]any{"name": service.name, "port": port}
-          return map[string]any{"backend": map[string]any{"service": reference}}
+          return IngressPath{backend: {service: {name: service.name, port: port}}}
         }
 
         // The backend-directives-* snippets look for a Service in the namespace of their Ingress.
-        var InNamespace = func(view any, namespace string) any {
+        var InNamespace = func(view IngressObject, namespace string) IngressObject {
           return merge(view, map[string]any{"metadata": merge(view.metadata, map[string]any{"namespace": namespace})})
         }
 
         // The session of the first sticky TraefikService. It has no name if there is none.
-        var sessionOf = func(object any, leaves []leaf) Session {
+        var sessionOf = func(object KubeObject, leaves []leaf) Session {
           sticky := leaves | filter(each => not isNil(each.Sticky))
           if len(leaves) < 2 or not sticky {
             return Session{}
           }
           meta, cookie := sticky[0].Sticky.metadata, sticky[0].Sticky.spec.weighted.sticky.cookie
           id := meta.namespace + "/" + meta.name
-          session := Session{Seed: tostring(meta.uid) + id, CookiePath: tostring(fallback(cookie.path, "/"))}
-          session.Name = tostring(fallback(cookie.name, "_" + sha256(id)[:5]))
+          session := Session{Seed: meta.uid + id, CookiePath: fallback(cookie.path, "/")}
+          session.Name = fallback(cookie.name, "_" + sha256(id)[:5])
           if not IsHeaderName(session.Name) or not regex_search(session.CookiePath, `^/[-.~\w/]*$`) {
             ReportIgnored(object, "TraefikService " + meta.name + ": its sticky cookie, which has special characters,")
             return Session{}
           }
-          if regex_search(tostring(cookie.maxAge), `^[1-9]\d{0,8}$`) {
+          if regex_search(cookie.maxAge, `^[1-9]\d{0,8}$`) {
             session.Timeout, session.IsPermanent = toint(cookie.maxAge) * 1000, true
           }
           return session
         }
 
-        var useLeaf = func(view any, service leaf, options map[string]any, hasSession bool) RuleTarget {
-          name, port := tostring(service.Spec.name), tostring(service.Spec.port)
+        // Requests the backend of one Service.
+        var useLeaf = func(view IngressObject, service leaf, options IngressOptions, hasSession bool) RuleTarget {
+          name, port := service.Spec.name, tostring(service.Spec.port)
           if name == "noop@internal" {
             return RuleTarget{Backend: "default_backend", Steps: RespondStep(Response{Status: 418})}
           }
@@ -178,7 +189,7 @@ templateSnippets:
             // The session keeps the pod too.
             use["spec"] = merge(service.Spec, map[string]any{"sticky": nil})
           }
-          options = merge(options, map[string]any{"traefikService": use})
+          options = merge(options, IngressOptions{traefikService: use})
           serverOptions := BackendOptions(InNamespace(view, namespace), options, path)
           if options.backendClosed {
             return RuleTarget{}
@@ -195,7 +206,7 @@ templateSnippets:
         }
 
         // Requests the backends of a rule. `options` is for the backend-directives-* snippets.
-        var UseServices = func(view any, field string, services any, options map[string]any) RuleTarget {
+        var UseServices = func(view IngressObject, field string, services any, options IngressOptions) RuleTarget {
           var first RuleTarget
           choices, leaves := []Choice{}, listLeaves(view, field, services)
           session, sessionChoices := sessionOf(view, leaves), []SessionChoice{}

@@ -1,34 +1,34 @@
-# Connects Traefik's routes to base/route/claims.yaml and to the shared address. Traefik's kinds get no status.
+# Reports the requests and certificates that a Traefik route loses to other objects, as base/route/claims.yaml does for
+# Ingresses, and publishes its hosts for the shared address. Traefik's kinds get only Events, no status.
 templateSnippets:
   status-patches-800-traefik:
     incremental:
       bindingsTemplate: |
-        {%- import "util-traefik-sources" for Sources -%}
+        {%- import "util-traefik-sources" -%}
         {{- Sources("ingresses", "IngressRoutes", "IngressRouteTCPs") -}}
       group: takeovers
       consumes: [route-inputs, routes, shared-hosts]
       effects: [publishValue, recordEvent]
     template: |
-      {%- import "ingress-conflicts" for ReportConflict -%}
-      {%- import "util-handshake-sources" for PublishHandshakeSources -%}
-      {%- import "util-route-owner" for OwnerID -%}
-      {%- import "util-takeovers" for CheckClaims -%}
-      {%- import "util-traefik-lost-guards" for ReportLostGuards -%}
-      {%- import "util-traefik-takeovers" for CheckRuleClaims -%}
+      {%- import "ingress-conflicts" -%}
+      {%- import "util-handshake-sources" -%}
+      {%- import "util-route-owner" -%}
+      {%- import "util-takeovers" -%}
+      {%- import "util-traefik-lost-guards" -%}
+      {%- import "util-traefik-takeovers" -%}
       {%%-
-        var object any = item
-        CheckRuleClaims(object)
-        ReportLostGuards(object)
+        CheckRuleClaims(item)
+        ReportLostGuards(item)
         if source == "ingresses" {
           return
         }
-        certificates, _ := shared.Select("routes", "traefik-certificate-claims", OwnerID(object.kind, object))
+        certificates, _ := shared.Select("routes", "traefik-certificate-claims", OwnerID(item.kind, item))
         for claim in toSlice(certificates) {
           if winner, _ := shared.Select("routes", claim.cell, claim.key); winner != claim.line {
-            ReportConflict(object, claim, winner)
+            ReportConflict(item, claim, winner)
           }
         }
-        for claim in CheckClaims(object) | filter(each => each.host) | unique_by("host") {
+        for claim in CheckClaims(item) | filter(each => each.host) | unique_by("host") {
           PublishHandshakeSources(claim)
         }
       -%%}
@@ -36,8 +36,9 @@ templateSnippets:
   util-traefik-takeovers:
     template: |
       {%- import "util-claim-losses" for Obstacle, PublishLoss, SelectClaim -%}
+      {%- import "util-object-records" -%}
       {%- import "util-route-claim" for ClaimKey, RequestClaim -%}
-      {%- import "util-route-owner" for OwnerID -%}
+      {%- import "util-route-owner" -%}
       {%%
         // /apiv2 takes requests from Traefik's prefix /api, which CheckClaims cannot see by comparing segments.
         var reportTakenPrefix = func(claim RequestClaim) {
@@ -65,7 +66,7 @@ templateSnippets:
         }
 
         // Within a namespace, equal matches are usual, because priorities or entry points tell them apart.
-        var reportDuplicate = func(object any, winner RequestClaim) {
+        var reportDuplicate = func(object KubeObject, winner RequestClaim) {
           const format = "A route of another namespace already serves %q. Remove one of the two."
           message := sprintf(format, winner.host + winner.path)
           areIngresses := object.kind == "Ingress" and winner.owner.kind == "Ingress"
@@ -82,7 +83,8 @@ templateSnippets:
           return claim.owner.kind == "Ingress" and not hasRules
         }
 
-        var CheckRuleClaims = func(object any) {
+        // Reports each match of the object that another namespace has too, or that takes requests from its prefix.
+        var CheckRuleClaims = func(object KubeObject) {
           for key in shared.SelectValues("routes", "claim-keys/" + OwnerID(object.kind, object)) {
             winner := SelectClaim(key)
             if winner.namespace == object.metadata.namespace {
@@ -97,7 +99,7 @@ templateSnippets:
   features-610-traefik-shared-hosts:
     incremental:
       bindingsTemplate: |
-        {%- import "util-traefik-sources" for Sources -%}
+        {%- import "util-traefik-sources" -%}
         {%- if templateSnippets contains "shared-ingress-hosts" -%}
           {{- Sources("IngressRoutes", "IngressRouteTCPs", "TLSStores") -}}
         {%- else -%}

@@ -1,9 +1,13 @@
+# Checks the types of the fields in records.yaml, and reports a wrong one to the route.
+#
 # Files, and CRDs without a schema, can hold any type. Reading such a field as empty would drop a guard, and failing on
 # it would leave the route's requests to a wider rule. So it is replaced by a value with which the route can be closed.
 templateSnippets:
   util-traefik-types:
     template: |
-      {%- import "util-traefik-fields" for ReportClosed -%}
+      {%- import "util-object-records" -%}
+      {%- import "util-traefik-fields" -%}
+      {%- import "util-traefik-records" -%}
       {%%
         const aList, objectList, anObject, aNumber = "a list", "a list of objects", "an object", "a number"
         const aText, textList, aBoolean = "a text", "a list of texts", "true or false"
@@ -20,15 +24,20 @@ templateSnippets:
 
         // Returns whether the value has the type, and the replacement for one that does not.
         var checkType = func(value any, expected string) (bool, any) {
-          if expected == aNumber {
-            return regex_search(toJSON(value), `^-?\d`), nil
-          } else if expected == aText {
+          switch expected {
+          case aNumber:
+            _, isInt := value.(int)
+            _, isFloat := value.(float64)
+            return isInt or isFloat, nil
+          case aText:
             return isText(value), nil
-          } else if expected == aBoolean {
-            return toJSON(value) == "true" or toJSON(value) == "false", nil
-          } else if expected == anObject and value {
-            return isObject(value), map[string]any{}
-          } else if expected == anObject {
+          case aBoolean:
+            _, isBool := value.(bool)
+            return isBool, nil
+          case anObject:
+            if value {
+              return isObject(value), map[string]any{}
+            }
             return isObject(value), nil
           }
           items, isList := value.([]any)
@@ -45,7 +54,8 @@ templateSnippets:
           return isList and len(kept) == len(items), kept
         }
 
-        var checkTypes = func(object any, location string, value any, types map[string]string) (any, bool) {
+        // Reports each field of `value` that has another type. Returns it with replacements, and whether it had none.
+        var checkTypes = func(object KubeObject, location string, value any, types map[string]string) (any, bool) {
           isValid := true
           for name, expected := range types {
             if isNil(value[name]) {
@@ -60,7 +70,7 @@ templateSnippets:
         }
 
         // Returns a readable form of an IngressRoute or IngressRouteTCP, and false if it must be closed.
-        var CheckSpecTypes = func(object any) (any, bool) {
+        var CheckSpecTypes = func(object TraefikRoute) (TraefikRoute, bool) {
           types := map[string]string{"entryPoints": aList, "routes": objectList, "tls": anObject}
           spec, isSpecValid := checkTypes(object, "spec", object.spec, types)
           types = map[string]string{"options": anObject, "passthrough": aBoolean, "secretName": aText}
@@ -75,7 +85,7 @@ templateSnippets:
         }
 
         // The same for one of its rules.
-        var CheckRuleTypes = func(object any, field string, rule any) (any, bool) {
+        var CheckRuleTypes = func(object KubeObject, field string, rule RuleSpec) (RuleSpec, bool) {
           types := map[string]string{"middlewares": objectList, "priority": aNumber, "services": objectList}
           return checkTypes(object, field, rule, types)
         }
@@ -110,17 +120,17 @@ templateSnippets:
           },
         }
 
-        var checkPaths = func(route any, reason string, prefix string, root any, types map[string]string) bool {
-          // Sorting puts each object before its fields.
-          for path in sort_strings(keys(types)) {
+        var checkPaths = func(route KubeObject, reason string, prefix string, root any, types map[string]string) bool {
+          // The order of the keys puts each object before its fields.
+          for path, expected := range types {
             value := root
             for name in split(path, ".") {
               value = value[name]
             }
             if isNil(value) {
               continue
-            } else if hasType, _ := checkType(value, types[path]); not hasType {
-              ReportClosed(route, reason, prefix + path + " must be " + types[path] + ". Correct it")
+            } else if hasType, _ := checkType(value, expected); not hasType {
+              ReportClosed(route, reason, prefix + path + " must be " + expected + ". Correct it")
               return false
             }
           }
@@ -128,12 +138,12 @@ templateSnippets:
         }
 
         // These report the first wrong type to the route and return false. The value must then not be read.
-        var CheckReferenceTypes = func(route any, field string, reference any) bool {
+        var CheckReferenceTypes = func(route KubeObject, field string, reference Reference) bool {
           return checkPaths(route, "InvalidRule", field + ".", reference, typesByKind["reference"])
         }
 
-        var CheckObjectTypes = func(route any, reason string, object any) bool {
-          kind := tostring(object.kind)
+        var CheckObjectTypes = func(route KubeObject, reason string, object KubeObject) bool {
+          kind := object.kind
           return checkPaths(route, reason, kind + " " + object.metadata.name + ": ", object, typesByKind[kind])
         }
       %%}

@@ -1,4 +1,5 @@
-# Finds the requests that Traefik would give to a guarded rule, because of a priority that does not count here.
+# Warns of requests that lose an access check: Traefik would give them to a guarded rule because of its priority, but
+# here priorities count only within a namespace. The published cells are:
 #   routes: traefik-rules/OWNER          an object's rules and paths
 #   routes: traefik-guards/HOST/START    the guarded rules
 #   routes: traefik-guard-lengths/HOST   the lengths of their starts
@@ -6,10 +7,10 @@
 templateSnippets:
   util-traefik-rule-ranks:
     template: |
-      {%- import "util-claimed-guards" for IdentifyGuards -%}
-      {%- import "util-route-backends" for RespondStep, Response -%}
+      {%- import "util-claimed-guards" -%}
+      {%- import "util-route-backends" -%}
       {%- import "util-route-claim" for ClaimedGuard -%}
-      {%- import "util-traefik-rule-summary" for RuleSummary -%}
+      {%- import "util-traefik-rule-summary" -%}
       {%%
         // `age` is that of the namespace on the host.
         type RankedRule record { match RuleSummary; age string; guards []ClaimedGuard; hasPriority bool }
@@ -41,11 +42,11 @@ templateSnippets:
   # Inherits: published
   ingress-announce-610-traefik-ranks:
     template: |
-      {%- import "util-acme" for IsChallengePath -%}
-      {%- import "util-ingress-deleted-class" for NamedClass -%}
-      {%- import "util-route-owner" for OwnerID -%}
+      {%- import "util-acme" -%}
+      {%- import "util-ingress-deleted-class" -%}
+      {%- import "util-route-owner" -%}
       {%- import "util-traefik-rule-ranks" for PublishRankedRule -%}
-      {%- import "util-traefik-rule-summary" for RuleSummary -%}
+      {%- import "util-traefik-rule-summary" -%}
       {%%-
         ingress, route, view := published.Ingress, published.Route, published.View
         isLiteral := route.Match == "prefix" or route.Match == "exact"
@@ -65,14 +66,16 @@ templateSnippets:
 
   util-traefik-lost-guards:
     template: |
-      {%- import "util-route-owner" for OwnerID -%}
-      {%- import "util-tls-wildcards" for WildcardOf -%}
-      {%- import "util-traefik-rule-ranks" for RankedRule -%}
+      {%- import "util-object-records" -%}
+      {%- import "util-route-owner" -%}
+      {%- import "util-tls-wildcards" -%}
+      {%- import "util-traefik-rule-ranks" -%}
       {%%
         // Another namespace's rules must not use up this object's work budget.
         const maxComparisons = 10000
         var comparisons = 0
 
+        // The rules or lengths in a cell, until the budget is used up.
         var affordable = func(cell string) []any {
           if comparisons >= maxComparisons {
             return nil
@@ -106,7 +109,8 @@ templateSnippets:
           return beaten
         }
 
-        var ReportLostGuards = func(object any) {
+        // Records an Event for each rule of the object that lacks a guard of a rule that Traefik would prefer.
+        var ReportLostGuards = func(object KubeObject) {
           const format = "In Traefik, a rule with the priority %d protects requests for %q (%s). " +
             "Here, this route serves them. Give it those access checks, or put them on the entry point."
           var rules []RankedRule = shared.SelectValues("routes", "traefik-rules/" + OwnerID(object.kind, object))

@@ -2,10 +2,10 @@
 templateSnippets:
   util-traefik-matches:
     template: |
-      {%- import "util-expressions" for ExpressionError, LiteralStart, ToPCRE -%}
-      {%- import "util-names" for IsCIDR, IsPath, NormalizePath -%}
-      {%- import "util-route-filters" for Filter, IsHeaderValue -%}
-      {%- import "util-traefik-parser" for IsHostName, Matcher, ParseRule -%}
+      {%- import "util-expressions" -%}
+      {%- import "util-names" -%}
+      {%- import "util-route-filters" -%}
+      {%- import "util-traefik-parser" -%}
       {%%
         type RuleMatch struct {
           // A name, *.DOMAIN, or "" for any host.
@@ -28,6 +28,7 @@ templateSnippets:
           return ".*?(?:" + pattern + ")"
         }
 
+        // The PCRE expression for a path of any type.
         var PathPattern = func(pathType string, path string) string {
           switch pathType {
           case "exact":
@@ -43,6 +44,7 @@ templateSnippets:
           return hasPrefix(host, "**.") and IsHostName(host[1:])
         }
 
+        // Returns the condition for a name or a wildcard, and its expression.
         var HostCondition = func(host string) (string, string) {
           pattern := "^" + sanitize_regex(host) + "$"
           if hasPrefix(host, "*.") {
@@ -53,6 +55,7 @@ templateSnippets:
           return Filter("if_host", pattern), pattern
         }
 
+        // Why the matcher is invalid, or "".
         var matcherProblem = func(matcher Matcher) string {
           name, count := matcher.Name, len(matcher.Arguments)
           const ofVersion2 = ". That is Traefik 2's form, which needs syntax: v2"
@@ -87,6 +90,7 @@ templateSnippets:
           return ""
         }
 
+        // Returns the PathType and Path of a matcher for paths.
         var pathOf = func(matcher Matcher) (string, string) {
           switch matcher.Name {
           case "path":
@@ -101,6 +105,7 @@ templateSnippets:
           return trimSuffix(toLower(matcher.Arguments[0]), ".")
         }
 
+        // The matcher as an encoded step, without its negation.
         var conditionOf = func(matcher Matcher) string {
           first := matcher.Arguments[0]
           switch matcher.Name {
@@ -125,6 +130,7 @@ templateSnippets:
           return Filter("if_any_" + trimSuffix(matcher.Name, "regexp"), first, value, isPattern)
         }
 
+        // The first host and the first path become the keys of the lookup, and all other matchers conditions.
         var matchOf = func(matchers []Matcher) RuleMatch {
           match := RuleMatch{PathType: "prefix", Path: "/"}
           for matcher in matchers {
@@ -152,7 +158,8 @@ templateSnippets:
           return match
         }
 
-        // Returns what the rule matches, or why it cannot be read. It may have `limit` matchers once it is expanded.
+        // Returns the rule's matches and its number of matchers, or why it cannot be read.
+        // It may have `limit` matchers once it is expanded.
         var ReadMatches = func(rule string, isVersion2 bool, limit int) ([]RuleMatch, int, string) {
           alternatives, problem := ParseRule(rule, isVersion2)
           matchers := alternatives | flat_map(each => each)
@@ -171,5 +178,5 @@ templateSnippets:
 
   global-settings-440-traefik-match:
     template: |
-      {%- import "util-lua" for LoadLua -%}
+      {%- import "util-lua" -%}
       {{- LoadLua("traefik-match.lua", render "traefik-match.lua") -}}

@@ -4,13 +4,15 @@
 templateSnippets:
   util-traefik-outranked:
     template: |
-      {%- import "util-route-owner" for OwnerID -%}
-      {%- import "util-traefik-rule-summary" for RuleSummary -%}
+      {%- import "util-object-records" -%}
+      {%- import "util-route-owner" -%}
+      {%- import "util-traefik-rule-summary" -%}
       {%%
         // Bounds the work for one rule. Beyond it, the rule counts as served.
         const maxLengths = 16
 
-        var scopeOf = func(object any, host string) string {
+        // The rules that are compared with each other: those of one namespace for one host.
+        var scopeOf = func(object KubeObject, host string) string {
           // The webhook sees no deletion, so deleting another object must not uncover a takeover.
           if extraContext.denyTakeovers {
             return OwnerID(object.kind, object) + " " + host
@@ -19,7 +21,7 @@ templateSnippets:
         }
 
         // `prefix` has no conditions. The smallest rank has the highest priority.
-        var PublishPrefix = func(object any, prefix RuleSummary, rank string) {
+        var PublishPrefix = func(object KubeObject, prefix RuleSummary, rank string) {
           scope, length := scopeOf(object, prefix.host), len(prefix.start)
           shared.PublishRanked("traefik-prefix-lengths/" + scope, tostring(length), sprintf("%04d", length), length)
           for port in prefix.ports {
@@ -27,7 +29,8 @@ templateSnippets:
           }
         }
 
-        var IsOutranked = func(object any, rule RuleSummary) bool {
+        // Whether a prefix with a higher priority takes the rule's requests on all of its ports.
+        var IsOutranked = func(object KubeObject, rule RuleSummary) bool {
           // Only an equal match could outrank it, which claims the same requests.
           if rule.isPlain and rule.start == "/" {
             return false

@@ -1,4 +1,5 @@
 # Parses Traefik's rule language into alternatives: lists of matchers that must all hold.
+# `Host(a) && (Path(b) || Path(c))` has the alternatives [Host(a), Path(b)] and [Host(a), Path(c)].
 templateSnippets:
   util-traefik-parser:
     template: |
@@ -10,39 +11,42 @@ templateSnippets:
         const maxDepth, maxMatchers = 20, 64
         const quotedText = "`[^`]*`" + `|"(?:[^"\\]|\\["\\])*"`
 
-        type parser struct { Tokens []string; Position, Depth int; IsVersion2 bool; Problem string }
+        // The first Problem ends the parsing.
+        type parserState struct { Tokens []string; Position, Depth int; IsVersion2 bool; Problem string }
 
-        var peek = func(p *parser) string {
-          if p.Problem != "" or p.Position == len(p.Tokens) {
+        // The next token, or "" at the end.
+        var peek = func(parser *parserState) string {
+          if parser.Problem != "" or parser.Position == len(parser.Tokens) {
             return ""
           }
-          return p.Tokens[p.Position]
+          return parser.Tokens[parser.Position]
         }
 
-        var accept = func(p *parser, token string) bool {
-          if peek(p) != token {
+        // Consumes the next token if it is this one.
+        var accept = func(parser *parserState, token string) bool {
+          if peek(parser) != token {
             return false
           }
-          p.Position++
+          parser.Position++
           return true
         }
 
-        var reportExpected = func(p *parser, expected string) {
-          if found := peek(p); found != "" {
-            p.Problem = sprintf("expected %s as token %d, but found %q", expected, p.Position + 1, found[:1])
-          } else if p.Problem == "" {
-            p.Problem = "expected " + expected + " at the end"
+        var reportExpected = func(parser *parserState, expected string) {
+          if found := peek(parser); found != "" {
+            parser.Problem = sprintf("expected %s as token %d, but found %q", expected, parser.Position + 1, found[:1])
+          } else if parser.Problem == "" {
+            parser.Problem = "expected " + expected + " at the end"
           }
         }
 
         // The alternatives of `left && right`, or else of `left || right`.
-        var combine = func(p *parser, left [][]Matcher, right [][]Matcher, needsBoth bool) [][]Matcher {
+        var combine = func(parser *parserState, left [][]Matcher, right [][]Matcher, needsBoth bool) [][]Matcher {
           count := len(left) + len(right)
           if needsBoth {
             count = len(left) * len(right)
           }
           if count > MaxAlternatives {
-            p.Problem = sprintf("it expands to more than %d alternatives", MaxAlternatives)
+            parser.Problem = sprintf("it expands to more than %d alternatives", MaxAlternatives)
             return nil
           } else if not needsBoth {
             return append(left, right...)
@@ -51,7 +55,7 @@ templateSnippets:
           for first in left {
             for second in right {
               if len(first) + len(second) > maxMatchers {
-                p.Problem = sprintf("it joins more than %d matchers with &&", maxMatchers)
+                parser.Problem = sprintf("it joins more than %d matchers with &&", maxMatchers)
                 return nil
               }
               product = append(product, append(append([]Matcher{}, first...), second...))
@@ -60,22 +64,23 @@ templateSnippets:
           return product
         }
 
-        var parseArguments = func(p *parser) []string {
+        // Reads quoted texts up to the closing parenthesis.
+        var parseArguments = func(parser *parserState) []string {
           values := []string{}
-          for p.Problem == "" and not accept(p, ")") {
-            token := peek(p)
+          for parser.Problem == "" and not accept(parser, ")") {
+            token := peek(parser)
             if len(token) < 2 or token[:1] != "`" and token[:1] != `"` {
-              reportExpected(p, "text in backticks")
+              reportExpected(parser, "text in backticks")
               break
             }
-            p.Position++
+            parser.Position++
             text := token[1:len(token) - 1]
             if token[:1] == `"` {
               text = regexp(`\\(.)`).ReplaceAll(text, "${1}")
             }
             values = append(values, text)
-            if not accept(p, ",") and peek(p) != ")" {
-              reportExpected(p, ")")
+            if not accept(parser, ",") and peek(parser) != ")" {
+              reportExpected(parser, ")")
             }
           }
           return values
@@ -93,6 +98,7 @@ templateSnippets:
           })
         }
 
+        // Returns the name and the arguments of the same matcher in version 3.
         var fromVersion2 = func(name string, value string) (string, []string) {
           switch {
           case name == "hostheader":
@@ -109,31 +115,32 @@ templateSnippets:
           return name, []string{value}
         }
 
-        var parseMatcher = func(p *parser, isNegated bool) [][]Matcher {
-          name := toLower(peek(p))
+        var parseMatcher = func(parser *parserState, isNegated bool) [][]Matcher {
+          name := toLower(peek(parser))
           if name < "a" or name[:1] > "z" {
-            reportExpected(p, "a matcher such as Host")
+            reportExpected(parser, "a matcher such as Host")
             return nil
           }
-          p.Position++
-          if not accept(p, "(") {
-            reportExpected(p, "(")
+          parser.Position++
+          if not accept(parser, "(") {
+            reportExpected(parser, "(")
           }
-          values := parseArguments(p)
+          values := parseArguments(parser)
           // Since Traefik 3.7.7, this stands for any host.
-          if not p.IsVersion2 and name == "host" and join(values, ",") == "*" {
-            return [][]Matcher{{Matcher{"pathprefix", []string{"/"}, isNegated}}}
-          } else if not p.IsVersion2 or not values {
-            return [][]Matcher{{Matcher{name, values, isNegated}}}
+          if not parser.IsVersion2 and name == "host" and join(values, ",") == "*" {
+            return [][]Matcher{{{"pathprefix", []string{"/"}, isNegated}}}
+          } else if not parser.IsVersion2 or not values {
+            return [][]Matcher{{{name, values, isNegated}}}
           } else if hasPrefix(name, "headers") {
-            return [][]Matcher{{Matcher{replace(name, "headers", "header"), values, isNegated}}}
+            return [][]Matcher{{{replace(name, "headers", "header"), values, isNegated}}}
           }
           // In version 2, one of several values suffices. Only Query needs them all.
           var alternatives [][]Matcher
           for i, value := range values {
             translated, arguments := fromVersion2(name, value)
             needsBoth := i > 0 and isNegated != (name == "query")
-            alternatives = combine(p, alternatives, [][]Matcher{{Matcher{translated, arguments, isNegated}}}, needsBoth)
+            matcher := Matcher{translated, arguments, isNegated}
+            alternatives = combine(parser, alternatives, [][]Matcher{{matcher}}, needsBoth)
           }
           return alternatives
         }
@@ -143,48 +150,49 @@ templateSnippets:
           if len(rule) > MaxRuleBytes {
             return nil, sprintf("it is longer than %d bytes", MaxRuleBytes)
           }
-          p := &parser{Tokens: regexp(quotedText + `|\w+|&&|\|\||\S`).FindAll(rule, -1), IsVersion2: isVersion2}
+          tokens := regexp(quotedText + `|\w+|&&|\|\||\S`).FindAll(rule, -1)
+          parser := &parserState{Tokens: tokens, IsVersion2: isVersion2}
 
           // A negation is passed down to the matchers, and swaps && and || on its way.
           var parseOr func(bool) [][]Matcher
           parseOperand := func(isNegated bool) [][]Matcher {
-            for accept(p, "!") {
+            for accept(parser, "!") {
               isNegated = not isNegated
             }
-            if not accept(p, "(") {
-              return parseMatcher(p, isNegated)
-            } else if p.Depth == maxDepth {
-              p.Problem = sprintf("it has more than %d levels of parentheses", maxDepth)
+            if not accept(parser, "(") {
+              return parseMatcher(parser, isNegated)
+            } else if parser.Depth == maxDepth {
+              parser.Problem = sprintf("it has more than %d levels of parentheses", maxDepth)
               return nil
             }
-            p.Depth++
+            parser.Depth++
             inner := parseOr(isNegated)
-            p.Depth--
-            if not accept(p, ")") {
-              reportExpected(p, ")")
+            parser.Depth--
+            if not accept(parser, ")") {
+              reportExpected(parser, ")")
             }
             return inner
           }
           parseAnd := func(isNegated bool) [][]Matcher {
             result := parseOperand(isNegated)
-            for accept(p, "&&") {
-              result = combine(p, result, parseOperand(isNegated), not isNegated)
+            for accept(parser, "&&") {
+              result = combine(parser, result, parseOperand(isNegated), not isNegated)
             }
             return result
           }
           parseOr = func(isNegated bool) [][]Matcher {
             result := parseAnd(isNegated)
-            for accept(p, "||") {
-              result = combine(p, result, parseAnd(isNegated), isNegated)
+            for accept(parser, "||") {
+              result = combine(parser, result, parseAnd(isNegated), isNegated)
             }
             return result
           }
 
           alternatives := parseOr(false)
-          if peek(p) != "" {
-            reportExpected(p, "&& or ||")
+          if peek(parser) != "" {
+            reportExpected(parser, "&& or ||")
           }
-          return alternatives, p.Problem
+          return alternatives, parser.Problem
         }
 
         var IsHostName = func(name string) bool {
@@ -221,6 +229,7 @@ templateSnippets:
           return names, true
         }
 
+        // The host names in rules that cannot be parsed.
         var GuessHosts = func(rules string) []string {
           names, _ := HostArguments(rules, len(rules))
           return names | filter(name => IsHostName(name))

@@ -1,5 +1,5 @@
-# Traefik's rules and the paths of its Ingresses are candidates under the key HOST~, like expression paths. So a
-# priority orders one namespace's rules, and route-match.lua decides between namespaces.
+# Publishes a match of a rule, or a path of one of Traefik's Ingresses, as a candidate under the key HOST~: an entry in
+# the list of routes that route-match.lua tries for the host. The published cells are:
 #   route-inputs: traefik-ages          NAMESPACE HOST, with the age of its oldest such object
 #   route-inputs: traefik-passthrough   HOST, with the namespace of the oldest object that asks for passthrough
 #   routes: traefik-wide/NAMESPACE      the rules for a wildcard or for any host
@@ -16,8 +16,6 @@
 #   as for Ingresses. So the claims that report takeovers stay true.
 # - For each host, port and literal path, the render works out whether one rule always wins. `path-shortcuts.map` then
 #   names that candidate, and the request enters no Lua.
-# - An IngressRoute has an *Ingress view*: its metadata, with its hosts and Secret in the fields of an Ingress. The
-#   snippets for annotations, reservations and TLS read that view.
 #
 # A rule has one entry with its steps, whichever way a request finds it. A change reruns the list of its host, and a
 # rule without a host reruns those of its namespace. A guard in one namespace cannot cover another's routes by its
@@ -40,27 +38,30 @@ templateSnippets:
 
   util-traefik-publish-rules:
     template: |
-      {%- import "util-announce-route" for AnnounceRoute, PublishedRoute -%}
-      {%- import "util-expressions" for LiteralStart -%}
-      {%- import "util-host-tls-cells" for ProposePassthrough -%}
-      {%- import "util-publish" for MapEntry -%}
-      {%- import "util-route" for EncodeSharedRoute, Route -%}
-      {%- import "util-route-candidates" for Candidate, PublishCandidate -%}
-      {%- import "util-route-draft" for RouteDraft -%}
-      {%- import "util-route-filters" for Filter -%}
-      {%- import "util-route-owner" for OwnerID -%}
-      {%- import "util-traefik-matches" for PathPattern, RuleMatch -%}
-      {%- import "util-traefik-outranked" for IsOutranked, PublishPrefix -%}
-      {%- import "util-traefik-own-ports" for OwnPorts, PortFlags -%}
+      {%- import "util-announce-route" -%}
+      {%- import "util-expressions" -%}
+      {%- import "util-host-tls-cells" -%}
+      {%- import "util-ingress-records" -%}
+      {%- import "util-publish" -%}
+      {%- import "util-route" -%}
+      {%- import "util-route-candidates" -%}
+      {%- import "util-route-draft" -%}
+      {%- import "util-route-filters" -%}
+      {%- import "util-route-owner" -%}
+      {%- import "util-route-records" -%}
+      {%- import "util-traefik-matches" -%}
+      {%- import "util-traefik-outranked" -%}
+      {%- import "util-traefik-own-ports" -%}
+      {%- import "util-traefik-records" -%}
       {%- import "util-traefik-rule-ranks" for PublishRankedRule -%}
-      {%- import "util-traefik-rule-summary" for RuleSummary -%}
+      {%- import "util-traefik-rule-summary" -%}
       {%%
         // The largest number that JSON holds exactly.
         const TopPriority = 1 << 53 - 1
 
         type Router struct {
           // An Ingress, or the Ingress view of an IngressRoute, with its AgeRank.
-          Ingress any
+          Ingress IngressObject
           Rank string
           // http, https, and the numbers of further ports.
           Ports []string
@@ -70,8 +71,8 @@ templateSnippets:
           Route Route
         }
 
-        // Takes an entry of spec.routes.
-        var PriorityOf = func(rule any) int {
+        // Without a priority, Traefik takes the length of the rule.
+        var PriorityOf = func(rule RuleSpec) int {
           if not rule.priority {
             // The stars of **.DOMAIN do not count, so that it ranks below *.DOMAIN.
             return len(tostring(rule.match) | replace("`**.", "`.") | replace(`"**.`, `".`))
@@ -79,6 +80,7 @@ templateSnippets:
           return int(max(-float64(TopPriority), min(tofloat(rule.priority), float64(TopPriority))))
         }
 
+        // The literal text with which all matching paths start.
         var startOf = func(match RuleMatch) string {
           if match.PathType == "regex" {
             return LiteralStart(match.Path)
@@ -127,14 +129,15 @@ templateSnippets:
           }
         }
 
+        // Claims the requests, so that conflicts and takeovers are reported.
         var claimRequests = func(router Router, match RuleMatch, value string, rank string, isOutranked bool) {
-          route, view := router.Route, map[string]any{"isRule": true, "isOutranked": isOutranked}
+          route, view := router.Route, RouteView{isRule: true, isOutranked: isOutranked}
           draft := RouteDraft{ID: route.ID, Backend: route.Backend, Steps: route.Steps, Flags: route.Flags}
           draft.Host, draft.Match, draft.Path = match.Host, match.PathType, match.Path
           draft.Closed = route.Backend == "service_unavailable"
           if match.Conditions != "" or router.Ports not contains "https" {
             public := router.Ports | reject(port => isdigit(port))
-            view["conditions"] = sha256(match.Conditions + append(public, router.Ports...)[0])[:16]
+            view.conditions = sha256(match.Conditions + append(public, router.Ports...)[0])[:16]
           }
           if match.PathType == "exact" {
             // An exact path in the path maps wins at any age.
@@ -158,13 +161,14 @@ templateSnippets:
           }
         }
 
+        // Publishes the candidate, its claim, its rank among guarded rules, and its host.
         var PublishMatch = func(router Router, match RuleMatch) {
           router.Priority = max(-TopPriority, min(router.Priority, TopPriority))
           if flags := PortFlags(router.Ports); flags {
-            router.Route.Flags = toStringSlice(unique(append(flags, router.Route.Flags...)))
+            router.Route.Flags = unique(append(flags, router.Route.Flags...))
           }
           ingress, hostKey := router.Ingress, trimPrefix(match.Host, "*")
-          namespace, owner := tostring(ingress.metadata.namespace), OwnerID(ingress.kind, ingress)
+          namespace, owner := ingress.metadata.namespace, OwnerID(ingress.kind, ingress)
           value, summary, start := EncodeSharedRoute(router.Route), summarize(router, match), startOf(match)
           oldest, _ := shared.Select("route-inputs", "traefik-ages", namespace + " " + match.Host)
           age := tostring(fallback(oldest, router.Rank))

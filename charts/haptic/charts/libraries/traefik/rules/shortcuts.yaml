@@ -6,8 +6,8 @@
 templateSnippets:
   util-traefik-shortcuts:
     template: |
-      {%- import "util-publish" for MapEntry -%}
-      {%- import "util-traefik-rule-summary" for RuleSummary -%}
+      {%- import "util-publish" -%}
+      {%- import "util-traefik-rule-summary" -%}
       {%%
         // The rules that a path with some start may match. For each namespace, these are the position of its first rule
         // for the host, and the highest priority of its rules for a wildcard or any host.
@@ -25,6 +25,7 @@ templateSnippets:
           }
         }
 
+        // Groups the rules of a port by the literal start of their paths.
         var rivalsByStart = func(rules []RuleSummary, wideRules []RuleSummary, port string) map[string]rivals {
           byStart := map[string]rivals{}
           at := func(start string) rivals {
@@ -76,6 +77,7 @@ templateSnippets:
           return winner
         }
 
+        // The rules for a wildcard or any host that cover this host, from the namespaces of `rules`.
         var wideRulesFor = func(host string, rules []RuleSummary) []RuleSummary {
           found := []RuleSummary{}
           for namespace in unique(rules | map(rule => rule.namespace)) {
@@ -89,6 +91,7 @@ templateSnippets:
           return found
         }
 
+        // Writes the host's entries of both maps.
         var listHost = func(host string) {
           members := shared.SelectValues("routes", "candidates/" + host + "~") | filter(each => each.details.rule)
           if not members {
@@ -134,19 +137,20 @@ templateSnippets:
         }
       -%%}
 
+  # Writes the lists of candidates and their shortcuts.
   features-520-traefik-lists:
     incremental:
       bindingsTemplate: |
-        {%- import "util-traefik-sources" for Sources -%}
+        {%- import "util-traefik-sources" -%}
         {{- Sources("ingresses", "IngressRoutes") -}}
       group: route-lists
       consumes: [routes]
       effects: [publishValue, recordEvent]
       runsWhenRejected: true
     template: |
-      {%- import "util-ingress-lists" for BuildRouteLists -%}
-      {%- import "util-route-owner" for HasListRequest, OwnerID -%}
-      {%- import "util-traefik-shortcuts" for ListShortcuts -%}
+      {%- import "util-ingress-lists" -%}
+      {%- import "util-route-owner" -%}
+      {%- import "util-traefik-shortcuts" -%}
       {%%-
         if owner := OwnerID(item.kind, item); HasListRequest(owner) {
           if source != "ingresses" {
@@ -158,7 +162,7 @@ templateSnippets:
 
   features-990-traefik-shortcuts:
     template: |
-      {%- import "util-register-map" for RegisterMap -%}
+      {%- import "util-register-map" -%}
       {%%
         for name in []string{"path-shortcuts.map", "path-versions.map"} {
           RegisterMap(name, incremental_ranked_text_fragment("route-lists", name), false)
@@ -167,10 +171,11 @@ templateSnippets:
         planRegistry.MapFields("path-versions.map", map[string]any{"shortcuts": true, "fallback": "-", "plain": true})
       %%}
 
+  # Sets txn.haptic_port, and looks the request up in the shortcuts.
   frontend-before-routing-600-traefik:
     template: |
-      {% import "util-optional-maps" for MapPath %}
-      {% import "util-traefik-own-ports" for OwnPorts %}
+      {% import "util-optional-maps" %}
+      {% import "util-traefik-own-ports" %}
       {% version := "var(txn.host),map_str(" + MapPath("path-versions") + ")" %}
       {% key := version + ",concat(|,txn.haptic_port),concat(,txn.path,?)" %}
       {% id := key + ",map_beg(" + MapPath("path-shortcuts") + ")" %}

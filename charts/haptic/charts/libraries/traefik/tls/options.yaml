@@ -3,22 +3,35 @@ templateSnippets:
   util-traefik-tls-options:
     template: |
       {%- import "util-annotation-contexts" for IngressContext -%}
-      {%- import "util-ca-bundle" for CAMembers -%}
-      {%- import "util-ca-expiry" for CASource, SourceOfCAs, WarnOfCAs -%}
-      {%- import "util-names" for AgeRank -%}
-      {%- import "util-publish-client-ca" for PublishClientCA -%}
-      {%- import "util-publish-tls-settings" for PublishTLSSettings -%}
-      {%- import "util-read-annotations" for ReadAnnotations -%}
-      {%- import "util-traefik-own-ports" for HasTLSPort -%}
-      {%- import "util-traefik-fields" for CheckFields, ReportClosed, ReportIgnored -%}
-      {%- import "util-traefik-lookup" for LookUp -%}
-      {%- import "util-traefik-transports" for ReadAuthorities -%}
-      {%- import "util-traefik-types" for CheckObjectTypes -%}
-      {%- import "util-traefik-watches" for TraefikObject -%}
+      {%- import "util-annotation-records" -%}
+      {%- import "util-ca-bundle" -%}
+      {%- import "util-ca-expiry" -%}
+      {%- import "util-ingress-records" -%}
+      {%- import "util-names" -%}
+      {%- import "util-object-records" -%}
+      {%- import "util-publish-client-ca" -%}
+      {%- import "util-publish-tls-settings" -%}
+      {%- import "util-read-annotations" -%}
+      {%- import "util-traefik-fields" -%}
+      {%- import "util-traefik-lookup" -%}
+      {%- import "util-traefik-own-ports" -%}
+      {%- import "util-traefik-records" -%}
+      {%- import "util-traefik-transports" -%}
+      {%- import "util-traefik-types" -%}
+      {%- import "util-traefik-watches" -%}
       {%%
-        // They share one line of the crt-list.
+        type optionObject record { kind string; metadata ObjectMeta; spec optionSpec }
+        type optionSpec record {
+          minVersion, maxVersion string
+          alpnProtocols, cipherSuites []string
+          sniStrict bool
+          clientAuth any
+        }
+
+        // The protocols share one line of the crt-list.
         const maxProtocols = 32
 
+        // A TLSOption, translated for one route.
         type TLSOption struct {
           Settings map[string]any
           // The origin of those settings, as in the `sources` of an annotation context.
@@ -38,10 +51,10 @@ templateSnippets:
           return (parts[1] + parts[2]) | replace("AES_", "AES") | replace("CBC_", "") | replace("_", "-")
         }
 
-        // Each of these returns the problem and its fix, or "".
-        var readCiphers = func(spec any, option *TLSOption) string {
+        // Each of these adds settings and flags to the option, and returns the problem and its fix, or "".
+        var readCiphers = func(spec optionSpec, option *TLSOption) string {
           // Traefik cannot restrict the suites of TLS 1.3 either.
-          suites := toStringSlice(spec.cipherSuites) | reject(each => regex_search(each, `^TLS_(AES|CHACHA|FALLBACK)`))
+          suites := spec.cipherSuites | reject(each => regex_search(each, `^TLS_(AES|CHACHA|FALLBACK)`))
           ciphers := suites | map(each => cipherName(each)) | reject(name => name == "")
           if suites and not ciphers {
             return "cipherSuites has no suite that HAProxy offers. Add one with AES or CHACHA20"
@@ -51,7 +64,7 @@ templateSnippets:
           return ""
         }
 
-        var readProtocols = func(route any, spec any, option *TLSOption) string {
+        var readProtocols = func(route KubeObject, spec optionSpec, option *TLSOption) string {
           if not spec.alpnProtocols {
             return ""
           }
@@ -59,7 +72,7 @@ templateSnippets:
           if route.kind == "IngressRouteTCP" {
             usable = `^\w[-\w./]{0,63}$`
           }
-          protocols := toStringSlice(unique(spec.alpnProtocols)) | filter(each => regex_search(each, usable))
+          protocols := unique(spec.alpnProtocols) | filter(each => regex_search(each, usable))
           if not protocols {
             return "alpnProtocols has no protocol that HAProxy offers. Add h2 or http/1.1"
           } else if len(protocols) > maxProtocols {
@@ -76,15 +89,16 @@ templateSnippets:
           return ""
         }
 
-        var readVersions = func(spec any, option *TLSOption) string {
+        var readVersions = func(spec optionSpec, option *TLSOption) string {
           lowest := tostring(extraContext.minTLSVersion)
           for bound in []string{"min", "max"} | filter(each => spec[each + "Version"]) {
-            version := replace(tostring(spec[bound + "Version"]), "VersionTLS1", "TLSv1.")
+            version := replace(spec[bound + "Version"], "VersionTLS1", "TLSv1.")
             switch {
             case not regex_search(version, `^TLSv1\.[0-3]$`) or bound == "max" and version < lowest:
               return bound + "Version is invalid or too low. Use VersionTLS12 or VersionTLS13"
             case bound == "min" and version > lowest:
-              option.Settings, lowest = merge(option.Settings, map[string]any{"tlsMinVersion": version}), version
+              option.Settings = merge(option.Settings, map[string]any{"tlsMinVersion": version})
+              lowest = version
               option.Flags = append(option.Flags, "min-" + version)
             case bound == "max" and version != "TLSv1.3":
               option.Settings = merge(option.Settings, map[string]any{"tlsMaxVersion": version})
@@ -94,7 +108,7 @@ templateSnippets:
           return ""
         }
 
-        var readClientAuth = func(object any, option *TLSOption) string {
+        var readClientAuth = func(object optionObject, option *TLSOption) string {
           auth := object.spec.clientAuth
           mode := tostring(auth.clientAuthType)
           secrets := toStringSlice(auth.secretNames)
@@ -124,7 +138,8 @@ templateSnippets:
           return ""
         }
 
-        var translate = func(route any, object any) TLSOption {
+        // Reports each problem to the route, which is then closed.
+        var translate = func(route KubeObject, object optionObject) TLSOption {
           if not CheckObjectTypes(route, "InvalidTLSOption", object) {
             return TLSOption{IsClosed: true}
           }
@@ -153,8 +168,8 @@ templateSnippets:
           return *option
         }
 
-        // The operator's, or else that of the route's namespace.
-        var DefaultOption = func(route any) TLSOption {
+        // The TLSOption named default: the operator's, or else that of the route's namespace.
+        var DefaultOption = func(route KubeObject) TLSOption {
           for namespace in []any{extraContext.traefik.tlsNamespace, route.metadata.namespace} | filter(each => each) {
             if object := TraefikObject("TLSOptions", namespace, "default"); not isNil(object) {
               return translate(route, object)
@@ -164,7 +179,7 @@ templateSnippets:
         }
 
         // The option that `reference` names, or else the default one.
-        var FindTLSOption = func(route any, field string, reference any, entryPoints []string) TLSOption {
+        var FindTLSOption = func(route KubeObject, field string, reference Reference, entryPoints []string) TLSOption {
           if renderSubject.rejected or not HasTLSPort(entryPoints) {
             return TLSOption{}
           } else if reference.name and reference.name != "default" {
@@ -178,35 +193,38 @@ templateSnippets:
           return DefaultOption(route)
         }
 
-        var OptionOfRoute = func(route any, entryPoints []string) TLSOption {
+        var OptionOfRoute = func(route TraefikRoute, entryPoints []string) TLSOption {
           return FindTLSOption(route, "spec.tls.options", route.spec.tls.options, entryPoints)
         }
 
-        // Adds the option to the annotation context `a`, which may be nil. HAPTIC's own annotations come first.
-        var WithTLSOption = func(a map[string]any, ingress any, option TLSOption) map[string]any {
+        // Adds the option's settings to `annotations`, which may be nil. HAPTIC's own annotations come first.
+        var WithTLSOption = func(annotations Annotations, ingress KubeObject, option TLSOption) Annotations {
           if not option.Settings and not option.IsClosed {
-            return a
-          } else if not a {
-            a = map[string]any{"object": ingress, "kind": toLower(ingress.kind), "cache": map[string]any{}}
-            a["settings"], a["sources"] = map[string]any{}, map[string]any{}
-          }
-          hasOwnCA := a.settings["auth-tls-secret"]
-          for name, value := range option.Settings {
-            if isNil(a.settings[name]) and not (hasOwnCA and hasPrefix(name, "auth-tls-")) {
-              a.settings[name], a.sources[name] = value, option.Source
+            return annotations
+          } else if not annotations {
+            annotations = Annotations{
+              object: ingress, kind: toLower(ingress.kind), cache: {}, settings: {}, sources: {},
             }
           }
-          a["closed"] = a.closed or option.IsClosed
-          return a
+          hasOwnCA := annotations.settings["auth-tls-secret"]
+          for name, value := range option.Settings {
+            if isNil(annotations.settings[name]) and not (hasOwnCA and hasPrefix(name, "auth-tls-")) {
+              annotations.settings[name], annotations.sources[name] = value, option.Source
+            }
+          }
+          annotations.closed = annotations.closed or option.IsClosed
+          return annotations
         }
 
-        // For the route-inputs stage. `item` is an Ingress or an Ingress view.
-        var PublishTLSInputs = func(item any, option TLSOption) {
-          if renderSubject.rejected or not option.Settings and not item.metadata.annotations {
+        // Publishes the client CA and the TLS settings of an Ingress or an Ingress view, one stage before the routes.
+        var PublishTLSInputs = func(ingress IngressObject, option TLSOption) {
+          if renderSubject.rejected or not option.Settings and not ingress.metadata.annotations {
             return
           }
-          a := WithTLSOption(ReadAnnotations(item, false), item, option)
-          context := IngressContext{annotations: a, settings: a.settings, ingress: item, rank: AgeRank(item)}
+          annotations := WithTLSOption(ReadAnnotations(ingress, false), ingress, option)
+          context := IngressContext{
+            annotations: annotations, settings: annotations.settings, ingress: ingress, rank: AgeRank(ingress),
+          }
           PublishClientCA(context)
           PublishTLSSettings(context)
         }

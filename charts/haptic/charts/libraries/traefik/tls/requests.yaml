@@ -5,12 +5,13 @@
 templateSnippets:
   util-traefik-tls-names:
     template: |
-      {%- import "util-certificates" for CertificateNames, LoadCertificate -%}
-      {%- import "util-names" for AgeRank, IsHostname -%}
-      {%- import "util-publish" for MapEntry -%}
+      {%- import "util-certificates" -%}
+      {%- import "util-ingress-records" -%}
+      {%- import "util-names" -%}
+      {%- import "util-publish" -%}
       {%%
-        // Takes an Ingress or an Ingress view.
-        var PublishTLSNames = func(ingress any) {
+        // Lists the names in the certificates of an Ingress or an Ingress view, for sniStrict.
+        var PublishTLSNames = func(ingress IngressObject) {
           for entry in toSlice(ingress.spec.tls) | filter(each => each.secretName) | unique_by("secretName") {
             if certificate := LoadCertificate(ingress.metadata.namespace, entry.secretName); certificate.Reason == "" {
               for name in CertificateNames(certificate) | filter(each => IsHostname(each)) {
@@ -23,12 +24,14 @@ templateSnippets:
 
   util-traefik-tls-flags:
     template: |
-      {%- import "util-publish" for MapEntry -%}
-      {%- import "util-tls-wildcards" for WildcardOf -%}
-      {%- import "util-traefik-differences" for IsAccepted, OrAccept -%}
-      {%- import "util-traefik-own-ports" for HasTLSPort -%}
-      {%- import "util-traefik-tls-options" for DefaultOption, TLSOption -%}
+      {%- import "util-object-records" -%}
+      {%- import "util-publish" -%}
+      {%- import "util-tls-wildcards" -%}
+      {%- import "util-traefik-differences" -%}
+      {%- import "util-traefik-own-ports" -%}
+      {%- import "util-traefik-tls-options" -%}
       {%%
+        // The option's flags, with one for its ciphers, which are published under an id.
         var flagsOf = func(option TLSOption) []string {
           ciphers := tostring(option.Settings["ssl-ciphers"])
           if ciphers == "" {
@@ -41,8 +44,8 @@ templateSnippets:
           return append([]string{"ciphers=" + id}, option.Flags...)
         }
 
-        // Traefik gives such a rule the handshake of the default option, whichever it names.
-        var hostlessFlags = func(route any, named TLSOption) []string {
+        // Traefik gives a rule without a host the handshake of the default option, whichever it names.
+        var hostlessFlags = func(route KubeObject, named TLSOption) []string {
           flags := flagsOf(DefaultOption(route))
           if flags | filter(flag => flag == "no-h2" or hasPrefix(flag, "max-")) {
             const problem = "The default TLSOption's maxVersion and alpnProtocols cannot be negotiated for a rule " +
@@ -53,10 +56,11 @@ templateSnippets:
             return named.Flags
           }
           own := named.Flags | filter(flag => flag == "strict-sni" or hasPrefix(flag, "min-"))
-          return toStringSlice(unique(append(append(own, "any-host"), flags...)))
+          return unique(append(append(own, "any-host"), flags...))
         }
 
-        var CheckStrictName = func(route any, option TLSOption, host string) {
+        // Reports a host whose clients sniStrict would reject.
+        var CheckStrictName = func(route KubeObject, option TLSOption, host string) {
           if option.Flags not contains "strict-sni" or host == "" or hasPrefix(host, "*") or IsAccepted("sniStrict") {
             return
           }
@@ -70,7 +74,7 @@ templateSnippets:
         }
 
         // The route flags for a rule with this host.
-        var TLSFlags = func(route any, option TLSOption, host string, entryPoints []string) []string {
+        var TLSFlags = func(route KubeObject, option TLSOption, host string, entryPoints []string) []string {
           CheckStrictName(route, option, host)
           if host != "" {
             return flagsOf(option)
@@ -83,7 +87,7 @@ templateSnippets:
 
   features-990-traefik-tls-names:
     template: |
-      {%- import "util-register-map" for RegisterMap -%}
+      {%- import "util-register-map" -%}
       {%%
         RegisterMap("tls-names.map", incremental_ranked_text_fragment("route-inputs", "tls-names.map"), false)
         planRegistry.MapFields("tls-names.map", map[string]any{"plain": true})
@@ -97,8 +101,8 @@ templateSnippets:
 
   traefik-handshake-acls:
     template: |
-      {% import "util-optional-maps" for MapPath %}
-      {% import "util-traefik-differences" for IsAccepted %}
+      {% import "util-optional-maps" %}
+      {% import "util-traefik-differences" %}
           # 16 is the number of the ALPN extension.
           acl haptic_offers_alpn ssl_fc_extlist_bin,be2dec(/,2) -m dir 16
           acl haptic_agreed_alpn ssl_fc_alpn -m len gt 0
@@ -109,10 +113,11 @@ templateSnippets:
           acl haptic_known_sni ssl_fc_sni,lower,regsub(^[^.]+,*),map_str({{ MapPath("tls-names") }}) -m found
       {% end %}
 
+  # Answers 421 if the connection does not meet the route's flags.
   frontend-filters-090-traefik-tls:
     template: |
-      {% import "util-optional-maps" for MapPath %}
-      {% import "util-reason" for Reason %}
+      {% import "util-optional-maps" %}
+      {% import "util-reason" %}
           # A TLSOption holds for a request even if its handshake had other settings.
           acl haptic_sni_is_host ssl_fc_sni,lower,strcmp(txn.host) eq 0
           acl haptic_other_tls ssl_fc_has_sni,not -m bool

@@ -4,8 +4,8 @@ templateSnippets:
   # Inherits: secret
   default-certificate-secret-500-traefik:
     template: |
-      {%- import "util-certificates" for LoadCertificate -%}
-      {%- import "util-traefik-watches" for TraefikObject -%}
+      {%- import "util-certificates" -%}
+      {%- import "util-traefik-watches" -%}
       {%%-
         if namespace := tostring(extraContext.traefik.tlsNamespace); namespace != "" {
           name := TraefikObject("TLSStores", namespace, "default").spec.defaultCertificate.secretName
@@ -17,8 +17,10 @@ templateSnippets:
 
   util-traefik-store:
     template: |
+      {%- import "util-object-records" -%}
       {%%
-        var IsOperatorsDefault = func(object any) bool {
+        // Whether this TLSStore or TLSOption applies to all namespaces.
+        var IsOperatorsDefault = func(object KubeObject) bool {
           return object.metadata.name == "default" and object.metadata.namespace == extraContext.traefik.tlsNamespace
         }
 
@@ -30,65 +32,46 @@ templateSnippets:
 
   util-traefik-store-options:
     template: |
-      {%- import "util-certificates" for Certificate -%}
-      {%- import "util-default-certificate" for LoadDefaultCertificate -%}
+      {%- import "util-certificates" -%}
+      {%- import "util-default-certificate" -%}
       {%- import "util-host-tls" for CertificateOffer -%}
-      {%- import "util-names" for IsHostname -%}
-      {%- import "util-tls-hooks" for HookContext -%}
-      {%- import "util-tls-offers" for OfferedCertificates, SelectOffer, WildcardOffers -%}
+      {%- import "util-ingress-records" -%}
+      {%- import "util-names" -%}
+      {%- import "util-tls-hooks" -%}
+      {%- import "util-tls-offers" -%}
       {%- import "util-tls-proposals" for Proposal, Propose -%}
-      {%- import "util-tls-wildcards" for WildcardOf -%}
+      {%- import "util-tls-wildcards" -%}
       {%%
         // Gives a host its TLSOption even if its certificate comes from the store, or is a default that lacks its name.
-        var ProposeWithStore = func(ingress any, options map[string]any, host string) {
-          p := Proposal{Host: host, Offer: SelectOffer("tls-offers", host), AddsSettings: true, HasSettings: true}
-          if p.Offer.name == "default" and p.Offer.namespace == extraContext.traefik.tlsNamespace {
-            p.Certificates = OfferedCertificates(p.Offer, host)
-          } else if wildcard, _ := WildcardOffers(WildcardOf(host)); not p.Offer and not wildcard {
-            p.Offer = CertificateOffer{source: "default"}
-            p.Certificates = []Certificate{LoadDefaultCertificate()} | filter(each => each.Reason == "")
+        var ProposeWithStore = func(ingress IngressObject, options IngressOptions, host string) {
+          offer := SelectOffer("tls-offers", host)
+          proposal := Proposal{Host: host, Offer: offer, AddsSettings: true, HasSettings: true}
+          if offer.name == "default" and offer.namespace == extraContext.traefik.tlsNamespace {
+            proposal.Certificates = OfferedCertificates(offer, host)
+          } else if wildcard, _ := WildcardOffers(WildcardOf(host)); not offer and not wildcard {
+            proposal.Offer = CertificateOffer{source: "default"}
+            proposal.Certificates = []Certificate{LoadDefaultCertificate()} | filter(each => each.Reason == "")
           }
-          if p.Certificates and IsHostname(host) {
-            _ = Propose(HookContext{ingress, options}, p)
+          if proposal.Certificates and IsHostname(host) {
+            _ = Propose(HookContext{ingress, options}, proposal)
           }
         }
       %%}
 
-  # Proposes the TLS of the hosts of an Ingress view, with the annotation context `own`.
-  # Inherits: option, own, view
-  traefik-view-certificates:
-    template: |
-      {%- import "ingress-certificates" for PublishCertificates -%}
-      {%- import "util-names" for AgeRank -%}
-      {%- import "util-route-owner" for OwnerID -%}
-      {%- import "util-traefik-store-options" for ProposeWithStore -%}
-      {%%-
-        options := map[string]any{"ownAnnotations": own}
-        claims := PublishCertificates(view, options, AgeRank(view))
-        // The user has not asked for the certificate's wildcards, so losing one is no conflict.
-        if named := claims | reject(claim => hasPrefix(claim.key, "*")); named {
-          shared.Publish("traefik-certificate-claims", OwnerID(view.kind, view), named)
-        }
-        if option.Settings {
-          for _, rule := range view.spec.rules {
-            ProposeWithStore(view, options, rule.host)
-          }
-        }
-      -%%}
-
+  # Offers the store's certificates, and reports the defaults that have no effect.
   route-inputs-810-traefik-tls-defaults:
     incremental:
       bindingsTemplate: |
-        {%- import "util-traefik-sources" for Sources -%}
+        {%- import "util-traefik-sources" -%}
         {{- Sources("TLSStores", "TLSOptions") -}}
       group: route-inputs
       effects: [publishValue, recordEvent]
     template: |
-      {%- import "util-certificates" for LoadCertificate -%}
-      {%- import "util-publish-offers" for PublishOffers -%}
-      {%- import "util-traefik-fields" for ReportIgnored -%}
-      {%- import "util-traefik-store" for IsOperatorsDefault, StoreView -%}
-      {%- import "util-traefik-tls-names" for PublishTLSNames -%}
+      {%- import "util-certificates" -%}
+      {%- import "util-publish-offers" -%}
+      {%- import "util-traefik-fields" -%}
+      {%- import "util-traefik-store" -%}
+      {%- import "util-traefik-tls-names" -%}
       {%%-
         var object any = item
         if object.metadata.name == "default" and not IsOperatorsDefault(object) {
@@ -111,19 +94,20 @@ templateSnippets:
         PublishOffers(ingress)
       -%%}
 
+  # Serves the store's certificates.
   routes-810-traefik-tls-store:
     incremental:
       bindingsTemplate: |
-        {%- import "util-traefik-sources" for Sources -%}
+        {%- import "util-traefik-sources" -%}
         {{- Sources("TLSStores") -}}
       group: routes
       consumes: [route-inputs]
       effects: [publishValue, recordEvent, registerFile]
     template: |
-      {%- import "ingress-certificates" for PublishCertificates -%}
-      {%- import "util-names" for AgeRank -%}
-      {%- import "util-traefik-ingress-view" for PublishKind -%}
-      {%- import "util-traefik-store" for IsOperatorsDefault, StoreView -%}
+      {%- import "ingress-certificates" -%}
+      {%- import "util-names" -%}
+      {%- import "util-traefik-ingress-view" -%}
+      {%- import "util-traefik-store" -%}
       {%%-
         if IsOperatorsDefault(item) {
           PublishKind(item)

@@ -1,15 +1,19 @@
-# ServersTransport: TLS and timeouts towards pods.
+# Translates a ServersTransport to the TLS keywords and timeouts of a backend.
 templateSnippets:
   util-traefik-transports:
     template: |
-      {%- import "util-ca-bundle" for CABundle, RegisterCABundle -%}
-      {%- import "util-ca-expiry" for CASource, SourceOfCAs, WarnOfCAs -%}
-      {%- import "util-certificates" for LoadCertificate -%}
-      {%- import "util-names" for IsHostname, IsIP -%}
-      {%- import "util-serve-certificate" for RegisterCertificate -%}
-      {%- import "util-traefik-fields" for CheckFields, ReportIgnored -%}
-      {%- import "util-traefik-types" for CheckObjectTypes -%}
+      {%- import "util-ca-bundle" -%}
+      {%- import "util-ca-expiry" -%}
+      {%- import "util-certificates" -%}
+      {%- import "util-names" -%}
+      {%- import "util-object-records" -%}
+      {%- import "util-route-records" -%}
+      {%- import "util-serve-certificate" -%}
+      {%- import "util-traefik-fields" -%}
+      {%- import "util-traefik-records" -%}
+      {%- import "util-traefik-types" -%}
       {%%
+        // 24 days in milliseconds, close to HAProxy's limit.
         const longestTimeout = 24 * 24 * 3600 * 1000
 
         // The certificates in a Secret or ConfigMap, or "".
@@ -45,7 +49,7 @@ templateSnippets:
         }
 
         // Sets the timeouts. Returns false if the transport has a field that cannot be enforced.
-        var ApplyTransport = func(object any, transport any, serverOpts map[string]any) bool {
+        var ApplyTransport = func(object KubeObject, transport ServersTransport, serverOpts BackendSpec) bool {
           if not CheckObjectTypes(object, "InvalidBackend", transport) {
             return false
           }
@@ -63,10 +67,11 @@ templateSnippets:
           return CheckFields(object, location, transport.spec, supported, "maxIdleConnsPerHost")
         }
 
-        var caFile = func(transport any) (string, string) {
-          secrets := toSlice(transport.spec.rootCAsSecrets) | map(name => map[string]any{"secret": name})
+        // Returns the file with the transport's CAs, or the problem and its fix.
+        var caFile = func(transport ServersTransport) (string, string) {
+          secrets := transport.spec.rootCAsSecrets | map(name => map[string]any{"secret": name})
           bundle, sources := "", []CASource{}
-          for entry in append(toSlice(secrets), toSlice(transport.spec.rootCAs)...) {
+          for entry in append(secrets, toSlice(transport.spec.rootCAs)...) {
             kind, name := "Secret", tostring(entry.secret)
             if name == "" {
               kind, name = "ConfigMap", tostring(entry.configMap)
@@ -86,16 +91,17 @@ templateSnippets:
         }
 
         // Returns the server keywords for HTTPS, or the problem and its fix. The transport may be nil.
-        var TransportTLS = func(transport any, externalName string) (string, string) {
+        var TransportTLS = func(transport ServersTransport, externalName string) (string, string) {
           spec := transport.spec
-          name, flags := toLower(tostring(spec.serverName)), "ssl verify none"
+          name, flags := toLower(spec.serverName), "ssl verify none"
           if name == "" and not IsIP(externalName) {
             name = externalName
           }
           if name != "" and (not IsHostname(name) or hasPrefix(name, "*")) {
             return "", "the ServersTransport's serverName is invalid. Use a DNS name"
           }
-          if spec.insecureSkipVerify != true and (transport or extraContext.traefik.insecureSkipVerify != true) {
+          skipsVerify := spec.insecureSkipVerify or not transport and extraContext.traefik.insecureSkipVerify == true
+          if not skipsVerify {
             file, problem := caFile(transport)
             if name == "" {
               problem = "HTTPS pods cannot be verified by their address. Use a ServersTransport with serverName or " +
@@ -112,7 +118,7 @@ templateSnippets:
           } else {
             flags += " sni str(" + name + ")"
           }
-          if secrets := toStringSlice(spec.certificatesSecrets); secrets {
+          if secrets := spec.certificatesSecrets; secrets {
             certificate := LoadCertificate(transport.metadata.namespace, secrets[0])
             if certificate.Reason != "" {
               return "", "certificatesSecrets: " + certificate.Message + ". Correct it"

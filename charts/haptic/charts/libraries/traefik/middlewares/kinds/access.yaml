@@ -1,110 +1,79 @@
-# ipAllowList, basicAuth, inFlightReq and rateLimit.
+# Translates the Middlewares that admit or reject a client: ipAllowList, basicAuth, inFlightReq and rateLimit.
 templateSnippets:
   # The list's id follows from its name, so an edit of the addresses reruns no route.
   route-data-700-traefik-addresses:
     incremental: {mode: function, group: route-data, effects: [publishValue]}
     template: |
-      {%- import "util-address-lists" for AddressList -%}
+      {%- import "util-address-lists" -%}
       {%- shared.Return(AddressList(props.name, toStringSlice(props.networks))) -%}
-
-  # Publishes the users of a Secret of the type kubernetes.io/basic-auth, or with an htpasswd file as its only key.
-  route-data-710-traefik-passwords:
-    incremental: {mode: function, group: route-data, effects: [publishValue]}
-    template: |
-      {%- import "util-password-hashes" for ReadHtpasswd -%}
-      {%- import "util-read-secret" for ReadSecret -%}
-      {%- import "util-readable" for CurrentObject, ReadProblem -%}
-      {%- import "util-route-credentials" for PublishPasswords -%}
-      {%%-
-        key, secret := props.namespace + "/" + props.name, CurrentObject("secrets", props.namespace, props.name)
-        data, users, problem := ReadSecret(key), map[string]string{}, ""
-        if isNil(secret) {
-          problem = ReadProblem("secrets", props.namespace, props.name, "does not exist. Create it")
-        } else if secret["type"] == "kubernetes.io/basic-auth" {
-          users[data["username"]] = "{PLAIN}" + data["password"]
-        } else if len(data) != 1 {
-          problem = "must have exactly one key, with an htpasswd file"
-        } else {
-          for user, hash := range ReadHtpasswd(data[keys(data)[0]]) {
-            users[user] = strip(hash)
-          }
-        }
-        list := PublishPasswords("traefik " + key, "", users)
-        if list.excess {
-          problem = tostring(list.excess)
-        } else if problem == "" and not list.usable {
-          problem = "has no usable password hash. Use MD5, SHA-1, or bcrypt up to cost 12"
-        }
-        shared.Return(merge(list, map[string]any{"problem": problem, "unsupported": len(users) - toint(list.usable)}))
-      -%%}
-
-  # The part that routes need. It does not change with the users.
-  route-data-711-traefik-password-summary:
-    incremental: {mode: function}
-    template: |
-      {%%-
-        list := shared.Call("route-data-710-traefik-passwords", props)
-        shared.Return(map[string]any{
-          "id": list.id, "problem": list.problem, "unsupported": list.unsupported, "needsCrypt": len(list.hashes) > 0,
-        })
-      -%%}
 
   util-traefik-access:
     template: |
-      {%- import "util-names" for IsCIDR, IsHostname -%}
-      {%- import "util-route-access" for AllowStep, AuthorizeStep -%}
-      {%- import "util-route-credentials" for BasicAuthStep, CredentialList, RequestUserlist -%}
-      {%- import "util-route-filters" for Filter, IsModifiableHeader -%}
-      {%- import "util-route-limits" for Limit, LimitStep -%}
+      {%- import "util-names" -%}
+      {%- import "util-object-records" -%}
+      {%- import "util-route-access" -%}
+      {%- import "util-route-credentials" -%}
+      {%- import "util-route-filters" -%}
+      {%- import "util-route-limits" -%}
       {%- import "util-traefik-middleware" -%}
       {%%
+        type ipStrategy record { depth, excludedIPs any }
+        type allowListSpec record { sourceRange []any; ipStrategy ipStrategy; rejectStatusCode int }
+        type basicAuthSpec record { secret, realm string; headerField any; removeHeader bool }
+        type sourceCriterion record { requestHeaderName any; requestHost bool; ipStrategy ipStrategy }
+        type limitSpec record { amount, average, burst int; period string; redis any; sourceCriterion sourceCriterion }
+
         // In milliseconds. Each window takes an entry of the counter table.
         const shortestWindow, longestWindow = 10.0, 12 * 86400000.0
 
-        // Returns the id of the list, or "".
-        var publishAddresses = func(m Middleware, apiVersion string, field string, written any) string {
+        // Publishes an address list. Returns its id, or "" if it is empty or invalid.
+        var publishAddresses = func(middleware Middleware, apiVersion string, field string, written any) string {
           networks := toStringSlice(written) | map(each => strip(each))
           for invalid in networks | reject(each => IsCIDR(each)) {
-            Invalid(m, field, "has " + toJSON(abbreviate(invalid, 60)) + ". Use IP addresses or CIDRs")
+            Invalid(middleware, field, "has " + toJSON(abbreviate(invalid, 60)) + ". Use IP addresses or CIDRs")
             return ""
           }
-          list := map[string]any{"name": join_key(" ", apiVersion, m.namespace, m.name, field), "networks": networks}
-          return shared.Call("route-data-700-traefik-addresses", list)
+          name := join_key(" ", apiVersion, middleware.namespace, middleware.name, field)
+          return shared.Call("route-data-700-traefik-addresses", map[string]any{"name": name, "networks": networks})
         }
 
-        var ReadAllowList = func(m Middleware, settings any, apiVersion string) {
-          list := publishAddresses(m, apiVersion, "sourceRange", settings.sourceRange)
-          skipped := publishAddresses(m, apiVersion, "ipStrategy.excludedIPs", settings.ipStrategy.excludedIPs)
-          depth, status := max(0, toint(settings.ipStrategy.depth)), toint(settings.rejectStatusCode)
+        var ReadAllowList = func(middleware Middleware, settings allowListSpec, apiVersion string) {
+          list := publishAddresses(middleware, apiVersion, "sourceRange", settings.sourceRange)
+          skipped := publishAddresses(middleware, apiVersion, "ipStrategy.excludedIPs", settings.ipStrategy.excludedIPs)
+          depth, status := max(0, toint(settings.ipStrategy.depth)), settings.rejectStatusCode
           if status == 0 {
             status = 403
           }
           switch {
           case list == "":
-            Invalid(m, "sourceRange", "is required")
+            Invalid(middleware, "sourceRange", "is required")
           case status < 200 or status > 599:
-            Invalid(m, "rejectStatusCode", "must be from 200 to 599")
+            Invalid(middleware, "rejectStatusCode", "must be from 200 to 599")
           case depth > 0 or skipped != "" or status != 403 or extraContext.trustedProxies:
-            m.steps = Filter("allow_hop", list, depth, skipped, status)
+            middleware.steps = Filter("allow_hop", list, depth, skipped, status)
           default:
-            m.steps = AllowStep(list) + AuthorizeStep("all")
+            middleware.steps = AllowStep(list) + AuthorizeStep("all")
           }
         }
 
-        var ReadBasicAuth = func(m Middleware, settings any) {
-          if not IsHostname(tostring(settings.secret)) {
-            Invalid(m, "secret", "must be the name of a Secret")
+        // The steps depend on the Secret, so BasicAuthSteps builds them for each route.
+        var ReadBasicAuth = func(middleware Middleware, settings basicAuthSpec) {
+          if not IsHostname(settings.secret) {
+            Invalid(middleware, "secret", "must be the name of a Secret")
           } else if settings.headerField and not IsModifiableHeader(settings.headerField) {
-            Unsupported(m, "headerField", "names a header that cannot be changed")
+            Unsupported(middleware, "headerField", "names a header that cannot be changed")
           }
-          m.settings = settings
+          middleware.settings = settings
         }
 
         // Returns the steps for a route of this object, or else a problem. `owner` is the object's OwnerID.
-        var BasicAuthSteps = func(m Middleware, object any, owner string, rank string) (string, string) {
-          reference := map[string]any{"namespace": m.namespace, "name": tostring(m.settings.secret)}
+        var BasicAuthSteps = func(
+          middleware Middleware, object KubeObject, owner string, rank string,
+        ) (string, string) {
+          var settings basicAuthSpec = middleware.settings
+          reference := map[string]any{"namespace": middleware.namespace, "name": tostring(settings.secret)}
           users := shared.Call("route-data-711-traefik-password-summary", reference)
-          secret := "Secret " + m.namespace + "/" + m.settings.secret
+          secret := "Secret " + middleware.namespace + "/" + settings.secret
           if users.problem {
             return "", "spec.basicAuth.secret: " + secret + " " + users.problem
           }
@@ -116,28 +85,28 @@ templateSnippets:
             origin := map[string]any{"function": "route-data-710-traefik-passwords", "props": reference}
             RequestUserlist(users.id, CredentialList{secret, owner, rank}, origin)
           }
-          realm := strip(tostring(m.settings.realm))
+          realm := strip(settings.realm)
           if realm == "" {
             realm = "traefik"
           }
           steps := BasicAuthStep(users.id, realm) + AuthorizeStep("all")
-          if m.settings.headerField {
-            steps += Filter("user_header", m.settings.headerField)
+          if settings.headerField {
+            steps += Filter("user_header", settings.headerField)
           }
-          if m.settings.removeHeader {
+          if settings.removeHeader {
             steps += Filter("remove_request_header", "Authorization")
           }
           return steps, ""
         }
 
         // In milliseconds. A bare number is seconds.
-        var readPeriod = func(m Middleware, text string) float64 {
+        var readPeriod = func(middleware Middleware, text string) float64 {
           if text == "" or isdigit(text) {
             text = "0" + text + "s"
           }
           period, err := parseDuration(text)
           if err != nil or period.Seconds() < 0 {
-            Invalid(m, "period", "must be a duration, such as 1m")
+            Invalid(middleware, "period", "must be a duration, such as 1m")
           } else if period.Seconds() > 0 {
             return period.Seconds() * 1000
           }
@@ -145,24 +114,24 @@ templateSnippets:
         }
 
         // The variable with the address that a limit's ipStrategy selects.
-        var readStrategy = func(m Middleware, strategy any, apiVersion string) string {
+        var readStrategy = func(middleware Middleware, strategy ipStrategy, apiVersion string) string {
           const field = "sourceCriterion.ipStrategy"
           _, isList := fallback(strategy.excludedIPs, []any{}).([]any)
           depth := toJSON(fallback(strategy.depth, 0))
           hasOthers := keys(strategy) | reject(name => name == "depth" or name == "excludedIPs")
           if hasOthers or not isList or not regex_search(depth, `^\d{1,9}$`) {
-            Unsupported(m, field, "may have only a number as depth and a list as excludedIPs")
+            Unsupported(middleware, field, "may have only a number as depth and a list as excludedIPs")
             return ""
           }
-          skipped := publishAddresses(m, apiVersion, field + ".excludedIPs", strategy.excludedIPs)
+          skipped := publishAddresses(middleware, apiVersion, field + ".excludedIPs", strategy.excludedIPs)
           return "$hop_" + depth + "_" + trimSuffix(skipped, ".")
         }
 
         // The variable that identifies a client by a sourceCriterion.
-        var readSource = func(m Middleware, criterion any, apiVersion string) string {
-          client := readStrategy(m, criterion.ipStrategy, apiVersion)
-          if header := toLower(tostring(criterion.requestHeaderName)); indexAny(header, "_.") >= 0 {
-            Unsupported(m, "sourceCriterion.requestHeaderName", "may have only letters, digits and hyphens")
+        var readSource = func(middleware Middleware, criterion sourceCriterion, apiVersion string) string {
+          client := readStrategy(middleware, criterion.ipStrategy, apiVersion)
+          if header := toLower(criterion.requestHeaderName); indexAny(header, "_.") >= 0 {
+            Unsupported(middleware, "sourceCriterion.requestHeaderName", "may have only letters, digits and hyphens")
           } else if header != "" {
             client = "$http_" + replace(header, "-", "_")
           } else if criterion.requestHost {
@@ -171,48 +140,49 @@ templateSnippets:
           return client
         }
 
-        var ReadInFlightLimit = func(m Middleware, settings any, apiVersion string) {
+        var ReadInFlightLimit = func(middleware Middleware, settings limitSpec, apiVersion string) {
           criterion, client := settings.sourceCriterion, "$host"
           // Requests are counted before HAProxy has prepared X-Forwarded-For.
           if criterion.ipStrategy.depth or criterion.ipStrategy.excludedIPs {
-            Unsupported(m, "sourceCriterion.ipStrategy", "must be empty. Use requestHeaderName instead")
+            Unsupported(middleware, "sourceCriterion.ipStrategy", "must be empty. Use requestHeaderName instead")
           }
           if criterion.requestHeaderName or not isNil(criterion.ipStrategy) {
-            client = readSource(m, criterion, apiVersion)
+            client = readSource(middleware, criterion, apiVersion)
           }
-          key := m.namespace + "/" + m.name + " $route_id " + client
-          m.steps = LimitStep(Limit{Key: key, Requests: toint(settings.amount), Status: 429})
+          key := middleware.namespace + "/" + middleware.name + " $route_id " + client
+          middleware.steps = LimitStep(Limit{Key: key, Requests: settings.amount, Status: 429})
         }
 
         // The limit is one burst, and its period the time that the token bucket takes to refill.
-        var ReadRateLimit = func(m Middleware, settings any, apiVersion string) {
-          period, criterion := readPeriod(m, tostring(settings.period)), settings.sourceCriterion
-          if toint(settings.average) <= 0 {
+        var ReadRateLimit = func(middleware Middleware, settings limitSpec, apiVersion string) {
+          period, criterion := readPeriod(middleware, settings.period), settings.sourceCriterion
+          if settings.average <= 0 {
             return
           }
           interval := period / tofloat(settings.average)
           requests := max(toint(settings.burst), toint(ceil(shortestWindow / interval)))
-          window, client := tofloat(requests) * interval, readSource(m, criterion, apiVersion)
+          window, client := tofloat(requests) * interval, readSource(middleware, criterion, apiVersion)
           if requests > max(1, toint(settings.burst)) {
-            Unenforced(m, "burst", sprintf("is below the requests of 10 ms. Raise it to %d", requests))
+            Unenforced(middleware, "burst", sprintf("is below the requests of 10 ms. Raise it to %d", requests))
           }
           if not isNil(settings.redis) {
-            Unenforced(m, "redis", "cannot be used, so each pod would count alone. Remove it")
+            Unenforced(middleware, "redis", "cannot be used, so each pod would count alone. Remove it")
           }
           if window > longestWindow {
-            Unsupported(m, "period", "is too long. A burst must be refilled within 12 days")
+            Unsupported(middleware, "period", "is too long. A burst must be refilled within 12 days")
           }
-          m.settings = map[string]any{"requests": requests, "window": toint(ceil(window)), "client": client}
+          middleware.settings = map[string]any{"requests": requests, "window": toint(ceil(window)), "client": client}
         }
 
         // The counters belong to the route's namespace.
-        var RateLimitSteps = func(m Middleware, namespace string) string {
-          if isNil(m.settings) {
+        var RateLimitSteps = func(middleware Middleware, namespace string) string {
+          if isNil(middleware.settings) {
             return ""
           }
           return LimitStep(Limit{
-            Name: m.namespace + "/" + m.name, Namespace: namespace, Key: "$route_id " + m.settings.client,
-            Requests: toint(m.settings.requests), Period: toint(m.settings.window), Status: 429,
+            Name: middleware.namespace + "/" + middleware.name, Namespace: namespace,
+            Key: "$route_id " + middleware.settings.client,
+            Requests: toint(middleware.settings.requests), Period: toint(middleware.settings.window), Status: 429,
           })
         }
       %%}

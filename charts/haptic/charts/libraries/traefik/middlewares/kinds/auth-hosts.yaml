@@ -3,8 +3,8 @@
 templateSnippets:
   util-traefik-resolving:
     template: |
-      {%- import "util-names" for IsIPv4 -%}
-      {%- import "util-own-ports" for MayBePrivatePort -%}
+      {%- import "util-names" -%}
+      {%- import "util-own-ports" -%}
       {%%
         // Before HAProxy 3.4, a new backend reloads anyway. A user's copy of these snippets may lack the Lua action.
         var ResolvesOnDemand = func() bool {
@@ -21,8 +21,9 @@ templateSnippets:
   util-traefik-auth-hosts:
     template: |
       {%- import "util-escape" for Quote -%}
-      {%- import "util-traefik-resolving" for NeedsCompanion -%}
+      {%- import "util-traefik-resolving" -%}
       {%%
+        // The CAs that verify an auth service without tls.caSecret.
         var DefaultCAFile = func() string {
           file := tostring(extraContext.annotations.caFile)
           if file == "" {
@@ -49,14 +50,15 @@ templateSnippets:
 
   resolver-users-700-traefik:
     template: |
-      {%- import "util-traefik-resolving" for ResolvesOnDemand -%}
+      {%- import "util-traefik-resolving" -%}
       {%- if extraContext.externalName.enabled and ResolvesOnDemand() %}traefik{% end -%}
 
   # A map in memory holds when DNS was last asked. Other requests do not wait for that answer, unless they have no
-  # address, or the last one is five minutes old. `haptic explain` drops the rules that name txn.haptic_dns_*.
+  # address, or the last one is five minutes old. Each further lookup returns the next address of the cached answer.
+  # `haptic explain` drops the rules that name txn.haptic_dns_*.
   traefik-resolve-host:
     template: |
-      {%- import "util-dns-servers" for MaxAddresses -%}
+      {%- import "util-dns-servers" -%}
       {%%
         const host, isDue = "var(txn.haptic_dns_host)", "{ var(txn.haptic_dns_host) -m found }"
         const resolver = `haptic-dns,"${HAPTIC_RESOLVE_PREFER-ipv4}"`
@@ -66,7 +68,6 @@ templateSnippets:
       http-request set-{{ host }} be_name,field(2,.,0) unless { date,sub(txn.haptic_dns_asked) lt 5 } { nbsrv gt 0 }
       {{ noteTime }} { date,sub(txn.haptic_dns_asked) lt 300 }
       http-request do-resolve(txn.haptic_dns_1,{{ resolver }}) {{ host }} if {{ isDue }}
-      {#- Each further lookup returns the next address of the cached answer. #}
       {%- for i := 2; i <= MaxAddresses; i++ %}
       {%- hasPrevious := sprintf("{ var(txn.haptic_dns_%d) -m found }", i - 1) %}
       http-request do-resolve(txn.haptic_dns_{{ i }},{{ resolver }}) {{ host }} if {{ hasPrevious }}
@@ -74,14 +75,15 @@ templateSnippets:
       http-request lua.haptic_dns_answer if {{ isDue }} # haptic:no-guard
       {{ noteTime }}
 
+  # Prints the backends that UseAuthHost has requested.
   backends-700-traefik-auth-hosts:
     template: |
-      {%- import "util-backend" for Backend, Profile -%}
+      {%- import "util-backend" -%}
       {%- import "util-dns" for NoAddress -%}
-      {%- import "util-dns-backend" for DNSBackend -%}
-      {%- import "util-dns-servers" for AddressServers -%}
-      {%- import "util-names" for IsIPv4 -%}
-      {%- import "util-traefik-resolving" for NeedsCompanion, ResolvesOnDemand -%}
+      {%- import "util-dns-backend" -%}
+      {%- import "util-dns-servers" -%}
+      {%- import "util-names" -%}
+      {%- import "util-traefik-resolving" -%}
       {%%-
         if not extraContext.externalName.enabled {
           return
@@ -102,7 +104,7 @@ templateSnippets:
             show Backend(request.name, []any{server}, map[string]any{"profile": direct})
           default:
             servers := AddressServers(server) | map(each => merge(each, map[string]any{"address": "255.255.255.255"}))
-            show Backend(request.name, toSlice(servers), map[string]any{"profile": resolving})
+            show Backend(request.name, servers, map[string]any{"profile": resolving})
           }
         }
       -%%}

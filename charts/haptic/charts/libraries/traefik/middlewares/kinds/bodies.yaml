@@ -1,16 +1,19 @@
-# buffering.
+# Translates the Middleware buffering to a limit on the size of request bodies.
 templateSnippets:
   util-traefik-bodies:
     template: |
-      {%- import "util-route-filters" for Filter -%}
+      {%- import "util-route-filters" -%}
       {%- import "util-traefik-middleware" -%}
       {%%
-        var ReadBuffering = func(m Middleware, settings any) {
-          if limit := toint(settings.maxRequestBodyBytes); limit > 0 {
-            m.steps = Filter("body_size", limit) + Filter("count_body", limit)
+        type bufferingSpec record { maxRequestBodyBytes, maxResponseBodyBytes int }
+
+        var ReadBuffering = func(middleware Middleware, settings bufferingSpec) {
+          if limit := settings.maxRequestBodyBytes; limit > 0 {
+            middleware.steps = Filter("body_size", limit) + Filter("count_body", limit)
           }
-          if toint(settings.maxResponseBodyBytes) > 0 {
-            Unenforced(m, "maxResponseBodyBytes", "cannot be enforced, because responses are streamed. Remove it")
+          if settings.maxResponseBodyBytes > 0 {
+            Unenforced(middleware, "maxResponseBodyBytes",
+              "cannot be enforced, because responses are streamed. Remove it")
           }
         }
       %%}

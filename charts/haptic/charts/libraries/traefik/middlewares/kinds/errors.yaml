@@ -1,3 +1,4 @@
+# Translates the Middleware errors, which replaces error responses with the pages of a Service.
 templateSnippets:
   # Keeps the rules of the hop that replaces responses loaded, so that the first use of `errors` needs no reload.
   error-hop-users-700-traefik:
@@ -5,19 +6,19 @@ templateSnippets:
 
   util-traefik-errors:
     template: |
-      {%- import "util-route-filters" for Filter -%}
-      {%- import "util-permitted-backend" for UsePermittedService -%}
+      {%- import "util-route-filters" -%}
+      {%- import "util-permitted-backend" -%}
       {%- import "util-traefik-middleware" -%}
       {%%
         // The error statuses in a text such as 404 or 500-599.
-        var readRange = func(m Middleware, field string, text string) []string {
+        var readRange = func(middleware Middleware, field string, text string) []string {
           if not regex_search(text, `^[1-9]\d\d(-[1-9]\d\d)?$`) {
-            Invalid(m, field, "must list statuses or ranges, such as 404 and 500-599")
+            Invalid(middleware, field, "must list statuses or ranges, such as 404 and 500-599")
             return nil
           }
           first, last, statuses := toint(text[:3]), toint(text[len(text) - 3:]), []string{}
           if first < 400 {
-            Ignore(m, field + " below 400")
+            Ignore(middleware, field + " below 400")
           }
           for status := max(first, 400); status <= min(last, 599); status++ {
             statuses = append(statuses, tostring(status))
@@ -25,35 +26,36 @@ templateSnippets:
           return statuses
         }
 
-        var ReadErrors = func(m Middleware, settings any) {
+        // The step depends on the Service, so ErrorsSteps builds it for each route.
+        var ReadErrors = func(middleware Middleware, settings any) {
           service, rewrites := settings.service, []string{}
-          statuses := unique(toStringSlice(settings.status) | flat_map(text => readRange(m, "status", text)))
+          statuses := unique(toStringSlice(settings.status) | flat_map(text => readRange(middleware, "status", text)))
           for text in keys(settings.statusRewrites) {
             replacement := tostring(settings.statusRewrites[text])
             if not regex_search(replacement, `^[2-5]\d\d$`) {
-              Invalid(m, "statusRewrites", "must have values from 200 to 599")
+              Invalid(middleware, "statusRewrites", "must have values from 200 to 599")
             }
-            for status in readRange(m, "statusRewrites", text) {
+            for status in readRange(middleware, "statusRewrites", text) {
               rewrites = append(rewrites, status + "=" + replacement)
             }
           }
-          namespace, target := m.namespace, "/" + trimPrefix(strip(tostring(settings.query)), "/")
+          namespace, target := middleware.namespace, "/" + trimPrefix(strip(settings.query), "/")
           if service.namespace {
             namespace = service.namespace
           }
           switch {
           case not service.name:
-            Invalid(m, "service.name", "is required")
+            Invalid(middleware, "service.name", "is required")
           case service.kind and service.kind != "Service":
-            Unsupported(m, "service.kind", "must be Service")
+            Unsupported(middleware, "service.kind", "must be Service")
           case service.scheme and service.scheme != "http":
-            Unsupported(m, "service.scheme", "must be http. Set the Service port's appProtocol instead")
-          case namespace != m.namespace and extraContext.traefik.allowCrossNamespace != true:
-            Unsupported(m, "service.namespace", "needs extraContext.traefik.allowCrossNamespace")
+            Unsupported(middleware, "service.scheme", "must be http. Set the Service port's appProtocol instead")
+          case namespace != middleware.namespace and extraContext.traefik.allowCrossNamespace != true:
+            Unsupported(middleware, "service.namespace", "needs extraContext.traefik.allowCrossNamespace")
           case not regex_search(target, `^[!"$-~]+$`):
-            Unsupported(m, "query", "must be a percent-encoded path with an optional query")
+            Unsupported(middleware, "query", "must be a percent-encoded path with an optional query")
           }
-          m.settings = map[string]any{
+          middleware.settings = map[string]any{
             "namespace": namespace, "service": service.name, "port": tostring(service.port), "target": target,
             "statuses": join(statuses, " "), "rewrites": join(unique(rewrites), " "),
             "forwarded": join(fallback(settings.errorRequestHeaders, []any{"*"}), " "),
@@ -61,9 +63,9 @@ templateSnippets:
         }
 
         // Returns the steps, or else a problem.
-        var ErrorsSteps = func(m Middleware) (string, string) {
-          pages := m.settings
-          metadata := map[string]any{"namespace": m.namespace}
+        var ErrorsSteps = func(middleware Middleware) (string, string) {
+          pages := middleware.settings
+          metadata := map[string]any{"namespace": middleware.namespace}
           object := map[string]any{"apiVersion": "traefik.io/v1alpha1", "kind": "Middleware", "metadata": metadata}
           backend := UsePermittedService(object, pages.namespace, pages.service, pages.port, nil)
           if backend.Reason != "" {

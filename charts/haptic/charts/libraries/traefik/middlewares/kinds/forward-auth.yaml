@@ -1,21 +1,30 @@
+# Translates the Middleware forwardAuth, which asks an auth service about each request.
 templateSnippets:
   util-traefik-forward-auth:
     template: |
-      {%- import "util-annotation-urls" for ParseURL, URL -%}
-      {%- import "util-ca-bundle" for RegisterCABundle -%}
-      {%- import "util-ca-expiry" for CASource, WarnOfCAs -%}
-      {%- import "util-names" for IsHostname -%}
-      {%- import "util-route-access" for AuthorizeStep -%}
-      {%- import "util-route-filters" for Filter -%}
-      {%- import "util-service-backend" for UseService -%}
-      {%- import "util-service-names" for ServiceName -%}
+      {%- import "util-annotation-urls" -%}
+      {%- import "util-ca-bundle" -%}
+      {%- import "util-ca-expiry" -%}
+      {%- import "util-names" -%}
+      {%- import "util-route-access" -%}
+      {%- import "util-route-filters" -%}
+      {%- import "util-service-backend" -%}
+      {%- import "util-service-names" -%}
       {%- import "util-services" for IsExternalHost -%}
-      {%- import "util-traefik-auth-hosts" for DefaultCAFile, UseAuthHost -%}
+      {%- import "util-traefik-auth-hosts" -%}
       {%- import "util-traefik-middleware" -%}
-      {%- import "util-url-services" for ServiceOfURL -%}
+      {%- import "util-url-services" -%}
       {%%
+        type forwardAuthSpec record {
+          address, authSigninURL string
+          authRequestHeaders, authResponseHeaders, addAuthCookiesToResponse []any
+          trustForwardHeader, forwardBody, preserveLocationHeader, preserveRequestMethod bool
+          maxBodySize, maxResponseBodySize int
+          authResponseHeadersRegex, headerField, tls any
+        }
+
         // The client's own values are removed by name before any step runs, so the expression must become wildcards.
-        var readHeaderPattern = func(m Middleware, pattern string) []string {
+        var readHeaderPattern = func(middleware Middleware, pattern string) []string {
           pattern = trimPrefix(pattern, "(?i)")
           alternatives, wildcards := split(pattern, "|"), []string{}
           if group := regexp(`^([^|()]*)\((?:\?:)?([^()]*)\)([^|()]*)$`).FindSubmatch(pattern); group {
@@ -23,7 +32,8 @@ templateSnippets:
           }
           for alternative in alternatives {
             if not regex_search(alternative, `^\^?[-\w]+(\.[*+])?\$?$`) {
-              Unsupported(m, "authResponseHeadersRegex", "must be a prefix such as ^X-Auth-. Use authResponseHeaders")
+              Unsupported(middleware, "authResponseHeadersRegex",
+                "must be a prefix such as ^X-Auth-. Use authResponseHeaders")
             }
             wildcard := regexp(`\.[*+]`).ReplaceAll("*" + alternative + "*", "*")
             wildcards = append(wildcards, wildcard | trimPrefix("*^") | trimSuffix("$*"))
@@ -31,48 +41,49 @@ templateSnippets:
           return wildcards
         }
 
-        var ReadForwardAuth = func(m Middleware, settings any) {
-          address := strip(tostring(settings.address))
+        // The step depends on other objects, so ForwardAuthSteps builds it for each route.
+        var ReadForwardAuth = func(middleware Middleware, settings forwardAuthSpec) {
+          address := strip(settings.address)
           url := ParseURL(address)
           hasPort := regex_search(url.Port, `^[1-9]\d{0,4}$`) and toint(url.Port) < 65536
           if not regex_search(address, `^https?://[!-~]+$`) or not hasPort or not IsExternalHost(url.Host) {
             advice := "must be an http or https URL without credentials, whose host is not loopback or link-local"
-            Unsupported(m, "address", advice)
+            Unsupported(middleware, "address", advice)
           }
-          if settings.tls.caSecret and not IsHostname(tostring(settings.tls.caSecret)) {
-            Invalid(m, "tls.caSecret", "must be the name of a Secret")
+          if settings.tls.caSecret and not IsHostname(settings.tls.caSecret) {
+            Invalid(middleware, "tls.caSecret", "must be the name of a Secret")
           }
           identity := toStringSlice(settings.authResponseHeaders)
           if settings.authResponseHeadersRegex {
-            identity = append(identity, readHeaderPattern(m, settings.authResponseHeadersRegex)...)
+            identity = append(identity, readHeaderPattern(middleware, settings.authResponseHeadersRegex)...)
           }
-          m.settings = merge(settings, map[string]any{"address": address, "authResponseHeaders": identity})
+          middleware.settings = merge(settings, map[string]any{"address": address, "authResponseHeaders": identity})
         }
 
         // Returns the server keywords for an https address, or else a problem.
-        var tlsFlags = func(m Middleware, host string) (string, string) {
-          tls, flags := m.settings.tls, "ssl sni str(" + host + ") verify "
+        var tlsFlags = func(middleware Middleware, host string) (string, string) {
+          tls, flags := middleware.settings.tls, "ssl sni str(" + host + ") verify "
           if tls.insecureSkipVerify {
             return flags + "none", ""
           }
           file := DefaultCAFile()
           if tls.caSecret {
-            secret := m.namespace + "/" + tls.caSecret
+            secret := middleware.namespace + "/" + tls.caSecret
             ca := shared.Call("route-data-400-ca", map[string]any{"secret": secret, "otherKey": "tls.ca"})
             if not ca {
               return "", "spec.forwardAuth.tls.caSecret: Secret " + secret + " needs a certificate in tls.ca or ca.crt"
             }
             // Revocation lists do not apply here.
             expiries := toSlice(ca.expiries) | filter(each => each.part == "CA")
-            WarnOfCAs([]CASource{CASource{"Secret", m.namespace, tls.caSecret, expiries}})
+            WarnOfCAs([]CASource{{"Secret", middleware.namespace, tls.caSecret, expiries}})
             file = RegisterCABundle(ca.bundle)
           }
           return flags + "required ca-file " + file + " verifyhost " + host, ""
         }
 
         // Returns the backend of the address, or else a problem. A Service's DNS name leads straight to its pods.
-        var useAddress = func(m Middleware, url URL, flags string) (string, string) {
-          if service := ServiceOfURL(m.namespace, url.Host, url.Port); service.Name != "" {
+        var useAddress = func(middleware Middleware, url URL, flags string) (string, string) {
+          if service := ServiceOfURL(middleware.namespace, url.Host, url.Port); service.Name != "" {
             options := map[string]any{"profile": []string{"http-reuse always"}}
             if flags != "" {
               options["protocol"], options["flags"] = "http", []string{flags}
@@ -87,31 +98,32 @@ templateSnippets:
         }
 
         // Returns the patterns of the request's headers that the service gets, and the exceptions.
-        var selectHeaders = func(settings any) (string, string) {
-          listed := join(toSlice(settings.authRequestHeaders), " ")
+        var selectHeaders = func(settings forwardAuthSpec) (string, string) {
+          listed := join(settings.authRequestHeaders, " ")
           if listed == "" {
             listed = "*"
           }
           switch {
           case isNil(settings.trustForwardHeader):
             return listed, ""
-          case settings.trustForwardHeader == true:
+          case settings.trustForwardHeader:
             return listed + " x-forwarded-port x-forwarded-prefix x-real-ip", ""
           }
           return listed + " x-forwarded-port", "x-forwarded-prefix x-forwarded-server x-forwarded-tls-* x-real-ip"
         }
 
         // Returns the steps, or else a problem.
-        var ForwardAuthSteps = func(m Middleware) (string, string) {
-          settings, url := m.settings, ParseURL(m.settings.address)
+        var ForwardAuthSteps = func(middleware Middleware) (string, string) {
+          var settings forwardAuthSpec = middleware.settings
+          url := ParseURL(settings.address)
           flags, problem := "", ""
           if url.TLS {
-            flags, problem = tlsFlags(m, url.Host)
+            flags, problem = tlsFlags(middleware, url.Host)
           }
           if problem != "" {
             return "", problem
           }
-          backend, problem := useAddress(m, url, flags)
+          backend, problem := useAddress(middleware, url, flags)
           if problem != "" {
             return "", "spec.forwardAuth.address: " + problem
           }
@@ -122,8 +134,8 @@ templateSnippets:
           if settings.preserveLocationHeader {
             scheme = ""
           }
-          if settings.forwardBody and toint(settings.maxBodySize) > 0 {
-            maxBody = toint(settings.maxBodySize)
+          if settings.forwardBody and settings.maxBodySize > 0 {
+            maxBody = settings.maxBodySize
           } else if settings.forwardBody {
             maxBody = toint(extraContext.buffers.size)
           }
@@ -134,9 +146,9 @@ templateSnippets:
           forwarded, withheld := selectHeaders(settings)
           check := Filter(
             "forward_auth", backend, method, scheme, url.Authority, "/" + trimPrefix(url.Path, "/"), maxBody,
-            strip(tostring(settings.authSigninURL)), settings.trustForwardHeader, forwarded, withheld,
-            join(toSlice(settings.authResponseHeaders), " "), join(toSlice(settings.addAuthCookiesToResponse), " "),
-            toLower(tostring(settings.headerField)), maxResponse,
+            strip(settings.authSigninURL), settings.trustForwardHeader, forwarded, withheld,
+            join(settings.authResponseHeaders, " "), join(settings.addAuthCookiesToResponse, " "),
+            toLower(settings.headerField), maxResponse,
           )
           return check + AuthorizeStep("all"), ""
         }

@@ -1,3 +1,4 @@
+# Translates the Middleware headers: custom headers, security headers, allowed hosts and CORS.
 templateSnippets:
   # Applications behind Traefik trust these headers, because it accepts them only from a trusted proxy.
   frontend-extra-100-traefik-headers:
@@ -8,38 +9,52 @@ templateSnippets:
 
   util-traefik-headers:
     template: |
-      {%- import "util-expressions" for ExpressionError, ToPCRE -%}
-      {%- import "util-route-filters" for Filter, IsModifiableHeader -%}
+      {%- import "util-expressions" -%}
+      {%- import "util-route-filters" -%}
       {%- import "util-traefik-middleware" -%}
-      {%- import "util-traefik-middleware-fields" for OneLine -%}
+      {%- import "util-traefik-middleware-fields" -%}
       {%%
-        var addResponseStep = func(m Middleware, name string, step string) {
-          m.responseHeaders = append(m.responseHeaders, ResponseHeader{name: toLower(name), step: step})
+        // A text is `any`, because it may be written as a number or a bool.
+        type headersSpec record {
+          customRequestHeaders, customResponseHeaders, sslProxyHeaders map[string]any
+          customFrameOptionsValue, customBrowserXSSValue, contentSecurityPolicy, contentSecurityPolicyReportOnly any
+          referrerPolicy, permissionsPolicy, publicKey any
+          frameDeny, browserXssFilter, contentTypeNosniff, isDevelopment bool
+          stsIncludeSubdomains, stsPreload, forceSTSHeader, accessControlAllowCredentials, addVaryHeader bool
+          stsSeconds, accessControlMaxAge int
+          allowedHosts, hostsProxyHeaders, accessControlAllowOriginListRegex, accessControlAllowOriginList []any
+          accessControlAllowMethods, accessControlAllowHeaders, accessControlExposeHeaders []any
         }
 
-        var setIfAny = func(m Middleware, name string, value any) {
+        var addResponseStep = func(middleware Middleware, name string, step string) {
+          header := ResponseHeader{name: toLower(name), step: step}
+          middleware.responseHeaders = append(middleware.responseHeaders, header)
+        }
+
+        // Sets a response header, unless the value is empty.
+        var setIfAny = func(middleware Middleware, name string, value any) {
           if value {
-            addResponseStep(m, name, Filter("set_response_header", name, OneLine(value)))
+            addResponseStep(middleware, name, Filter("set_response_header", name, OneLine(value)))
           }
         }
 
-        var textIf = func(condition any, text string) string {
+        var textIf = func(condition bool, text string) string {
           if condition {
             return text
           }
           return ""
         }
 
-        var joinList = func(list any, separator string) string {
-          return toSlice(list) | map(each => OneLine(each)) | join(separator)
+        var joinList = func(list []any, separator string) string {
+          return list | map(each => OneLine(each)) | join(separator)
         }
 
         // An empty value removes the header.
-        var readCustomHeaders = func(m Middleware, settings any, field string, side string) {
+        var readCustomHeaders = func(middleware Middleware, settings headersSpec, field string, side string) {
           for name in keys(settings[field]) {
             value := OneLine(settings[field][name])
             if not IsModifiableHeader(name) {
-              Unsupported(m, field, "cannot change the header " + toJSON(abbreviate(name, 80)) + ". Remove it")
+              Unsupported(middleware, field, "cannot change the header " + toJSON(abbreviate(name, 80)) + ". Remove it")
               return
             }
             step := Filter("set_" + side + "_header", name, value)
@@ -47,39 +62,39 @@ templateSnippets:
               step = Filter("remove_" + side + "_header", name)
             }
             if side == "response" {
-              addResponseStep(m, name, step)
+              addResponseStep(middleware, name, step)
             } else if value != "" or toLower(name) != "host" {
-              m.steps += step
+              middleware.steps += step
             }
           }
         }
 
-        var readSecurityHeaders = func(m Middleware, settings any) {
+        var readSecurityHeaders = func(middleware Middleware, settings headersSpec) {
           frames, scripts := settings.customFrameOptionsValue, settings.customBrowserXSSValue
-          setIfAny(m, "X-Frame-Options", tostring(frames) + textIf(settings.frameDeny and not frames, "DENY"))
+          setIfAny(middleware, "X-Frame-Options", frames + textIf(settings.frameDeny and not frames, "DENY"))
           blocksScripts := settings.browserXssFilter and not scripts
-          setIfAny(m, "X-XSS-Protection", tostring(scripts) + textIf(blocksScripts, "1; mode=block"))
-          setIfAny(m, "X-Content-Type-Options", textIf(settings.contentTypeNosniff, "nosniff"))
-          setIfAny(m, "Content-Security-Policy", settings.contentSecurityPolicy)
-          setIfAny(m, "Content-Security-Policy-Report-Only", settings.contentSecurityPolicyReportOnly)
-          setIfAny(m, "Referrer-Policy", settings.referrerPolicy)
-          setIfAny(m, "Permissions-Policy", settings.permissionsPolicy)
+          setIfAny(middleware, "X-XSS-Protection", scripts + textIf(blocksScripts, "1; mode=block"))
+          setIfAny(middleware, "X-Content-Type-Options", textIf(settings.contentTypeNosniff, "nosniff"))
+          setIfAny(middleware, "Content-Security-Policy", settings.contentSecurityPolicy)
+          setIfAny(middleware, "Content-Security-Policy-Report-Only", settings.contentSecurityPolicyReportOnly)
+          setIfAny(middleware, "Referrer-Policy", settings.referrerPolicy)
+          setIfAny(middleware, "Permissions-Policy", settings.permissionsPolicy)
         }
 
         // The settings that isDevelopment turns off.
-        var readProductionSettings = func(m Middleware, settings any) {
+        var readProductionSettings = func(middleware Middleware, settings headersSpec) {
           setOnHTTPS := func(name string, value string) {
             fields := []any{name, value}
             for header in keys(settings.sslProxyHeaders) {
               fields = append(fields, header, settings.sslProxyHeaders[header])
             }
-            addResponseStep(m, name, Filter("https_header", fields...))
+            addResponseStep(middleware, name, Filter("https_header", fields...))
           }
-          hsts := "max-age=" + toint(settings.stsSeconds)
+          hsts := "max-age=" + settings.stsSeconds
           hsts += textIf(settings.stsIncludeSubdomains, "; includeSubDomains")
           hsts += textIf(settings.stsPreload, "; preload")
           if settings.stsSeconds and settings.forceSTSHeader {
-            setIfAny(m, "Strict-Transport-Security", hsts)
+            setIfAny(middleware, "Strict-Transport-Security", hsts)
           } else if settings.stsSeconds {
             setOnHTTPS("Strict-Transport-Security", hsts)
           }
@@ -88,14 +103,14 @@ templateSnippets:
           }
           if settings.allowedHosts {
             hosts := toLower(joinList(settings.allowedHosts, " "))
-            m.steps += Filter("allowed_hosts", hosts, joinList(settings.hostsProxyHeaders, " "))
+            middleware.steps += Filter("allowed_hosts", hosts, joinList(settings.hostsProxyHeaders, " "))
           }
         }
 
-        var readCORS = func(m Middleware, settings any) {
+        var readCORS = func(middleware Middleware, settings headersSpec) {
           patterns := toStringSlice(settings.accessControlAllowOriginListRegex)
           for problem in patterns | map(each => ExpressionError(each)) | filter(each => each != "") {
-            Unsupported(m, "accessControlAllowOriginListRegex", "is invalid: " + abbreviate(problem, 200))
+            Unsupported(middleware, "accessControlAllowOriginListRegex", "is invalid: " + abbreviate(problem, 200))
           }
           pattern := patterns | map(each => "(?:" + ToPCRE(each) + `\E)`) | join("|")
           origins := joinList(settings.accessControlAllowOriginList, " ")
@@ -103,28 +118,29 @@ templateSnippets:
           methods := joinList(settings.accessControlAllowMethods, ",")
           headers := joinList(settings.accessControlAllowHeaders, ",")
           maxAge := toint(settings.accessControlMaxAge)
-          m.steps = Filter("preflight", origins, pattern, methods, headers, credentials, maxAge) + m.steps
+          preflight := Filter("preflight", origins, pattern, methods, headers, credentials, maxAge)
+          middleware.steps = preflight + middleware.steps
 
           if origins or pattern {
-            addResponseStep(m, "Access-Control-Allow-Origin", Filter("allow_origin", origins, pattern))
+            addResponseStep(middleware, "Access-Control-Allow-Origin", Filter("allow_origin", origins, pattern))
           }
-          setIfAny(m, "Access-Control-Allow-Credentials", credentials)
-          setIfAny(m, "Access-Control-Expose-Headers", joinList(settings.accessControlExposeHeaders, ","))
+          setIfAny(middleware, "Access-Control-Allow-Credentials", credentials)
+          setIfAny(middleware, "Access-Control-Expose-Headers", joinList(settings.accessControlExposeHeaders, ","))
           if settings.addVaryHeader {
-            addResponseStep(m, "Vary", Filter("add_response_header", "Vary", "Origin"))
+            addResponseStep(middleware, "Vary", Filter("add_response_header", "Vary", "Origin"))
           }
         }
 
-        var ReadHeaders = func(m Middleware, settings any) {
-          readCustomHeaders(m, settings, "customRequestHeaders", "request")
-          readSecurityHeaders(m, settings)
+        var ReadHeaders = func(middleware Middleware, settings headersSpec) {
+          readCustomHeaders(middleware, settings, "customRequestHeaders", "request")
+          readSecurityHeaders(middleware, settings)
           if not settings.isDevelopment {
-            readProductionSettings(m, settings)
+            readProductionSettings(middleware, settings)
           }
-          readCustomHeaders(m, settings, "customResponseHeaders", "response")
+          readCustomHeaders(middleware, settings, "customResponseHeaders", "response")
           corsFields := keys(settings) | filter(field => hasPrefix(field, "accessControl") and settings[field])
           if corsFields or settings.addVaryHeader {
-            readCORS(m, settings)
+            readCORS(middleware, settings)
           }
         }
       %%}

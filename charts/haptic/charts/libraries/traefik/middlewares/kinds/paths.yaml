@@ -1,8 +1,9 @@
+# Translates the Middlewares that rewrite the path or redirect the request.
 templateSnippets:
   util-traefik-paths:
     template: |
-      {%- import "util-expressions" for ExpressionError, ToPCRE -%}
-      {%- import "util-route-filters" for Filter -%}
+      {%- import "util-expressions" -%}
+      {%- import "util-route-filters" -%}
       {%- import "util-traefik-middleware" -%}
       {%%
         // HAProxy reports nine groups, and middleware-paths.lua needs one for itself.
@@ -30,14 +31,14 @@ templateSnippets:
         }
 
         // Returns the pattern and the replacement for a step. As in Go, an unknown group such as $1x is empty.
-        var readSubstitution = func(m Middleware, settings any) (string, string) {
-          written := strip(tostring(settings.regex))
+        var readSubstitution = func(middleware Middleware, regex string, replacement string) (string, string) {
+          written := strip(regex)
           if problem := regex_error(written); problem != "" {
-            Invalid(m, "regex", "is invalid: " + abbreviate(problem, 200))
+            Invalid(middleware, "regex", "is invalid: " + abbreviate(problem, 200))
           } else if problem := ExpressionError(written); problem != "" {
-            Unsupported(m, "regex", "is not supported: " + problem)
+            Unsupported(middleware, "regex", "is not supported: " + problem)
           } else if written == "" {
-            Unsupported(m, "regex", "is required")
+            Unsupported(middleware, "regex", "is required")
           }
           pattern, numbers := numberGroups(written)
           toNumber := func(token string) string {
@@ -47,55 +48,54 @@ templateSnippets:
             } else if numbers not contains name {
               return ""
             } else if numbers[name] > maxGroups {
-              Unsupported(m, "replacement", "can use only the first eight groups. Write the others as (?:...)")
+              Unsupported(middleware, "replacement", "can use only the first eight groups. Write the others as (?:...)")
             }
             return "${" + numbers[name] + "}"
           }
-          replacement := strip(tostring(settings.replacement))
-          return ToPCRE(pattern), regexp(`\$(\$|\w+|\{\w+\})?`).ReplaceAllFunc(replacement, toNumber)
+          return ToPCRE(pattern), regexp(`\$(\$|\w+|\{\w+\})?`).ReplaceAllFunc(strip(replacement), toNumber)
         }
 
         // A prefix is written decoded.
-        var encodePrefix = func(prefix any) string {
-          return strip(tostring(prefix)) | replace("%", "%25") | replace(" ", "%20") | replace("\t", "%09")
+        var encodePrefix = func(prefix string) string {
+          return strip(prefix) | replace("%", "%25") | replace(" ", "%20") | replace("\t", "%09")
         }
 
-        var ReadRewrite = func(m Middleware, settings any) {
-          switch m.kind {
+        var ReadRewrite = func(middleware Middleware, settings any) {
+          switch middleware.kind {
           case "addPrefix":
             if not settings.prefix {
-              Invalid(m, "prefix", "is required")
+              Invalid(middleware, "prefix", "is required")
             }
-            m.steps = Filter("add_prefix", encodePrefix(settings.prefix))
+            middleware.steps = Filter("add_prefix", encodePrefix(settings.prefix))
           case "stripPrefix":
             prefixes := toSlice(settings.prefixes) | map(each => encodePrefix(each))
-            m.steps = Filter("strip_prefix", join(prefixes, " "), settings.forceSlash)
+            middleware.steps = Filter("strip_prefix", join(prefixes, " "), settings.forceSlash)
           case "stripPrefixRegex":
             patterns := []any{}
             for regex in toSlice(settings.regex) {
-              pattern, _ := readSubstitution(m, map[string]any{"regex": regex})
+              pattern, _ := readSubstitution(middleware, regex, "")
               patterns = append(patterns, pattern)
             }
-            m.steps = Filter("strip_pattern", patterns...)
+            middleware.steps = Filter("strip_pattern", patterns...)
           case "replacePath":
-            m.steps = Filter("replace_path", "", settings.path)
+            middleware.steps = Filter("replace_path", "", settings.path)
           case "replacePathRegex":
-            pattern, replacement := readSubstitution(m, settings)
-            m.steps = Filter("replace_path", pattern, replacement)
+            pattern, replacement := readSubstitution(middleware, settings.regex, settings.replacement)
+            middleware.steps = Filter("replace_path", pattern, replacement)
           }
         }
 
-        var ReadRedirect = func(m Middleware, settings any) {
-          if m.kind == "redirectRegex" {
-            pattern, replacement := readSubstitution(m, settings)
-            m.steps = Filter("pattern_redirect", pattern, replacement, settings.permanent)
+        var ReadRedirect = func(middleware Middleware, settings any) {
+          if middleware.kind == "redirectRegex" {
+            pattern, replacement := readSubstitution(middleware, settings.regex, settings.replacement)
+            middleware.steps = Filter("pattern_redirect", pattern, replacement, settings.permanent)
             return
           }
-          if not regex_search(tostring(settings.scheme), `^[a-zA-Z][-+.a-zA-Z\d]*$`) {
-            Invalid(m, "scheme", "must be a scheme, such as https")
-          } else if not regex_search(tostring(settings.port), `^\d{0,5}$`) {
-            Invalid(m, "port", "must be a port number")
+          if not regex_search(settings.scheme, `^[a-zA-Z][-+.a-zA-Z\d]*$`) {
+            Invalid(middleware, "scheme", "must be a scheme, such as https")
+          } else if not regex_search(settings.port, `^\d{0,5}$`) {
+            Invalid(middleware, "port", "must be a port number")
           }
-          m.steps = Filter("scheme_redirect", toLower(tostring(settings.scheme)), settings.port, settings.permanent)
+          middleware.steps = Filter("scheme_redirect", toLower(settings.scheme), settings.port, settings.permanent)
         }
       %%}
