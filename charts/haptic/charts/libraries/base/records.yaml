@@ -49,7 +49,7 @@ templateSnippets:
           isOutranked, isRule bool
 
           // governance
-          judgedContext, judgedPolicies any
+          governedAnnotations, governedPolicies any
         }
 
         type StepEntry record {

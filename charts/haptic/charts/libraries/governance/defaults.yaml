@@ -1,22 +1,31 @@
-# Applies `default` and `clamp`.
+# Changes objects before other templates see them: a rule's `default` fills in a missing field, and
+# `onViolation: clamp` moves a number into the rule's range.
 templateSnippets:
   util-governance-defaults:
     template: |
-      {%- import "util-governance-values" for ExceededBound, IsMissing, IsNumber, RulesFor -%}
+      {%- import "util-governance-rules" -%}
+      {%- import "util-governance-values" -%}
       {%%
-        // Returns the object with its defaults and clamped values. `set` returns a copy with one changed field, and
-        // gets the text for an Event, or "".
-        var Adjust = func(source string, object any, set func(any, string, any, string) any) any {
-          for rule in RulesFor(source, object) | filter(each => each.path != "") {
+        // Returns a copy of the object with one changed field. `message` is the text for an Event, or "".
+        type Setter func(object GovernedObject, path string, value any, message string) GovernedObject
+
+        // Returns the object with its defaults and clamped values.
+        var Adjust = func(source string, object GovernedObject, set Setter) GovernedObject {
+          for rule in FieldRules(source, object) | filter(each => each.path != "") {
             value := jsonpathGet(object, rule.path)
             if replacement := rule["default"]; IsMissing(value) and not isNil(replacement) {
               if regex_search(rule.path, `metadata\W+(annotations|labels)\W`) {
                 replacement = tostring(replacement)
               }
               object = set(object, rule.path, replacement, "")
-            } else if rule.onViolation == "clamp" and IsNumber(value) and ExceededBound(rule, value) != "" {
-              bound := rule[ExceededBound(rule, value)]
-              if hasPrefix(toJSON(value), `"`) {
+              continue
+            }
+            if rule.onViolation != "clamp" or not IsNumeric(tostring(value)) {
+              continue
+            }
+            if exceeded := ExceededBound(rule, tofloat(value)); exceeded != "" {
+              bound := rule[exceeded]
+              if TypeOf(value) == "text" {
                 bound = tostring(bound)
               }
               problem := rule.message
@@ -47,9 +56,10 @@ templateSnippets:
           show toJSON(sources)
         %%}
     template: |
-      {%- import "util-governance-defaults" for Adjust -%}
+      {%- import "util-governance-defaults" -%}
+      {%- import "util-governance-rules" -%}
       {%%-
-        _ = Adjust(source, item, func(object any, path string, value any, message string) any {
+        _ = Adjust(source, item, func(object GovernedObject, path string, value any, message string) GovernedObject {
           if message != "" {
             recordEvent(item, "GovernanceViolation", message)
           }

@@ -1,24 +1,11 @@
-# Computes the effective value of a setting from everything that applies to a route.
+# Computes the effective values of a setting from all layers of a route. route.yaml explains layers.
 templateSnippets:
   util-governance-effects:
     template: |
+      {%- import "util-annotation-records" for Origin -%}
+      {%- import "util-governance-route" -%}
       {%%
-        // One path of an Ingress, or one rule of another route.
-        type JudgedRoute record {
-          object any
-          // Such as "spec.rules[0]: ", for messages.
-          location string
-          // These all apply: the settings of the annotations, then those of each policy, filter and Middleware.
-          layers []any
-          // The origin of each setting in the first layer. Another layer can name its object in the key `origin`.
-          sources any
-          // A header that the route's author has chosen as the client's address.
-          clientHeader string
-          // It serves nothing by itself, or waits for a policy or a Middleware, so it need not have any setting.
-          isIdle bool
-          isStream, isPlainOnly, isTLSOnly, awaitsMiddleware, hasMiddlewares bool
-        }
-
+        // One value that a setting has for the route's requests.
         type Effect struct {
           Value any
           // A client can pass without this guard.
@@ -27,35 +14,18 @@ templateSnippets:
           IsImplied bool
         }
 
-        // `a` is the context of the route's annotations and defaults, or nil.
-        var RouteOf = func(object any, a any) JudgedRoute {
-          route := JudgedRoute{object: object, layers: []any{merge(a.settings, nil)}, sources: a.sources}
-          origin := a.sources["src-ip-header"]
-          if origin.layer != "extraContext.routeDefaults" and origin.namespace == object.metadata.namespace {
-            route.clientHeader = a.settings["src-ip-header"]
-          }
-          return route
-        }
-
-        var AddLayer = func(route JudgedRoute, settings map[string]any) {
-          route.layers = append(route.layers, settings)
-        }
-
-        var HasSetting = func(route JudgedRoute, setting string) bool {
-          return len(route.layers | filter(layer => layer[setting])) > 0
-        }
-
         // Of several such limits, the lowest decides. Without one, there is no limit.
         var IsLimit = func(setting string) bool {
           return regex_search(setting, `^(rate-limit-(rps|rpm|requests|burst|connections)|max-request-body-size)$`)
         }
 
-        var coversEveryone = func(networks any) bool {
-          return regex_search(join(toStringSlice(networks), " "), `(^| )[^! ]+/0+( |$)`)
+        // Whether the list has a network such as 0.0.0.0/0.
+        var coversEveryone = func(networks []string) bool {
+          return regex_search(join(networks, " "), `(^| )[^! ]+/0+( |$)`)
         }
 
         // With satisfy: any, each way to authenticate can replace the others.
-        var hasAlternative = func(layer any, setting string) bool {
+        var hasAlternative = func(layer map[string]any, setting string) bool {
           catalog := extraContext.annotationSettings
           if layer.satisfy != "any" {
             return false
@@ -65,12 +35,13 @@ templateSnippets:
           return isMethod and len(unique(methods | map(name => regexp(`^jwt.*`).ReplaceAll(name, "jwt")))) > 1
         }
 
-        var isAvoidable = func(route JudgedRoute, layer any, setting string) bool {
+        // Whether a client can pass without this guard, for example by forging its address.
+        var isAvoidable = func(route GovernedRoute, layer map[string]any, setting string) bool {
           readsAddress := regex_search(setting, `-source-range$|^client-lists$`)
           switch {
           case readsAddress and (route.clientHeader != "" or layer.forgeableAddress):
             return true
-          case setting == "allowlist-source-range" and coversEveryone(layer[setting]):
+          case setting == "allowlist-source-range" and coversEveryone(toStringSlice(layer[setting])):
             return true
           case setting == "auth-tls-secret":
             return tostring(fallback(layer["auth-tls-verify-client"], "required")) != "required"
@@ -79,9 +50,10 @@ templateSnippets:
         }
 
         // Each limit of the layer, as a rate in the unit of `setting`, or as the requests that it admits at once.
-        var rateEffects = func(layer any, sources any, setting string) []Effect {
+        var rateEffects = func(layer map[string]any, sources map[string]Origin, setting string) []Effect {
           periods := map[string]int{"rps": 1000, "rpm": 60000, "requests": toint(layer["rate-limit-period"])}
-          multiplier, burst := max(1, toint(layer["rate-limit-burst-multiplier"])), toint(layer["rate-limit-burst"])
+          multiplier := max(1, toint(layer["rate-limit-burst-multiplier"]))
+          burst := toint(layer["rate-limit-burst"])
           effects := []Effect{}
           for name in keys(periods) | filter(each => layer["rate-limit-" + each]) {
             requests := toint(layer["rate-limit-" + name])
@@ -94,18 +66,19 @@ templateSnippets:
             case setting == "rate-limit-burst":
               atOnce := requests * multiplier
               if burst == 0 {
-                library := tostring(sources["rate-limit-" + name].library)
+                library := sources["rate-limit-" + name].library
                 atOnce += toint(extraContext.annotationDialects[library].extraBurst)
               }
               effect.Value, effect.IsImplied = max(burst, atOnce), burst == 0 and multiplier == 1
             }
-            effect.IsAvoidable = coversEveryone(layer["rate-limit-allowlist"])
+            effect.IsAvoidable = coversEveryone(toStringSlice(layer["rate-limit-allowlist"]))
             effects = append(effects, effect)
           }
           return effects
         }
 
-        var keyEffects = func(route JudgedRoute, layer any) []Effect {
+        // What the layer's limits count by. Nothing if it has no limit.
+        var keyEffects = func(route GovernedRoute, layer map[string]any) []Effect {
           key := tostring(layer["rate-limit-key"])
           isAddress := []string{"", "ip", "$remote_addr", "$binary_remote_addr"} contains key
           switch {
@@ -119,7 +92,8 @@ templateSnippets:
           return []Effect{{Value: key}}
         }
 
-        var wafEffects = func(layer any, setting string) []Effect {
+        // The value of a WAF setting. Nothing if the layer does not turn the WAF on.
+        var wafEffects = func(layer map[string]any, setting string) []Effect {
           isImplied := layer["waf-engine"] or layer["waf-core-rules"] or layer["waf-mode"]
           if not (layer["waf-policy"] or fallback(layer.waf, isImplied)) {
             return nil
@@ -131,8 +105,8 @@ templateSnippets:
           return []Effect{{Value: fallback(layer[setting], defaults[setting]), IsImplied: isNil(layer[setting])}}
         }
 
-        // Each value that the header can have. "" stands for none.
-        var hstsHeaders = func(route JudgedRoute) []string {
+        // Each value that the Strict-Transport-Security header can have. "" stands for none.
+        var hstsHeaders = func(route GovernedRoute) []string {
           const name = "strict-transport-security"
           s, defaults, headers := route.layers[0], extraContext.hsts, []string{}
           if fallback(s.hsts, defaults.enabled) {
@@ -160,6 +134,7 @@ templateSnippets:
           return headers
         }
 
+        // Reads one of the settings hsts* from that header.
         var hstsEffect = func(header string, setting string) Effect {
           age := 0
           if found := regexp(`(?:^|;)\s*max-age="?(\d{1,15})"?\s*(?:;|$)`).FindSubmatch(header); found {
@@ -174,7 +149,8 @@ templateSnippets:
           return Effect{Value: age > 0 and header contains replace(trimPrefix(setting, "hsts-"), "-", "")}
         }
 
-        var EffectsOf = func(route JudgedRoute, setting string) []Effect {
+        // The values of the setting, from each layer that has one.
+        var EffectsOf = func(route GovernedRoute, setting string) []Effect {
           feature := extraContext.annotationSettings[setting].feature
           switch {
           case hasPrefix(setting, "hsts"):
@@ -189,7 +165,7 @@ templateSnippets:
           for position, layer := range route.layers {
             switch {
             case regex_search(setting, `^rate-limit-(rps|rpm|requests|burst)$`):
-              var sources any
+              var sources map[string]Origin
               if position == 0 {
                 sources = route.sources
               }
@@ -199,9 +175,10 @@ templateSnippets:
             case feature == "waf":
               effects = append(effects, wafEffects(layer, setting)...)
             case setting == "rate-limit-connections" and layer[setting]:
-              effects = append(effects, Effect{layer[setting], coversEveryone(layer["rate-limit-allowlist"]), false})
+              exemptsAll := coversEveryone(toStringSlice(layer["rate-limit-allowlist"]))
+              effects = append(effects, Effect{Value: layer[setting], IsAvoidable: exemptsAll})
             case layer[setting] or not isNil(layer[setting]) and not IsLimit(setting):
-              effects = append(effects, Effect{layer[setting], isAvoidable(route, layer, setting), false})
+              effects = append(effects, Effect{Value: layer[setting], IsAvoidable: isAvoidable(route, layer, setting)})
             }
           }
           return effects

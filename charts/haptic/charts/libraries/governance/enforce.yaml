@@ -3,7 +3,7 @@ templateSnippets:
   util-governance-enforce:
     template: |
       {%- import "util-acme" for IsChallengePath, IsChallengeRule -%}
-      {%- import "util-governance-defaults" for Adjust -%}
+      {%- import "util-governance-defaults" -%}
       {%- import "util-governance-rules" -%}
       {%%
         type Violation struct {
@@ -15,7 +15,8 @@ templateSnippets:
           Hint string
         }
 
-        var withoutChallenges = func(object any) string {
+        // The labels, annotations and spec of an Ingress or HTTPRoute without ACME challenges, as JSON to compare.
+        var withoutChallenges = func(object GovernedObject) string {
           rules := []any{}
           for rule in toSlice(object.spec.rules) {
             paths := toSlice(rule.http.paths) | reject(path => IsChallengePath(tostring(path.path)))
@@ -30,17 +31,17 @@ templateSnippets:
         }
 
         // cert-manager can add its challenge to an existing route, which must work even if that route breaks a rule.
-        var editsOnlyChallenges = func(object any) bool {
+        var editsOnlyChallenges = func(object GovernedObject) bool {
           if isNil(renderSubject.stored) or object.kind != "Ingress" and object.kind != "HTTPRoute" {
             return false
           }
-          stored := Adjust(source, renderSubject.stored, func(before any, path string, value any, _ string) any {
+          set := func(before GovernedObject, path string, value any, _ string) GovernedObject {
             return jsonpathSet(before, path, value)
-          })
-          return withoutChallenges(stored) == withoutChallenges(object)
+          }
+          return withoutChallenges(Adjust(source, renderSubject.stored, set)) == withoutChallenges(object)
         }
 
-        var listHosts = func(object any) []string {
+        var listHosts = func(object GovernedObject) []string {
           return toSlice(object.spec.rules) | map(rule => tostring(rule.host))
         }
 
@@ -51,7 +52,8 @@ templateSnippets:
           return strip("Rule " + violation.Rule.name + ": " + violation.Problem + " " + violation.Hint)
         }
 
-        var Enforce = func(object any, violations []Violation) {
+        // Records an Event for each violation, and at admission denies the object unless its rules only audit.
+        var Enforce = func(object GovernedObject, violations []Violation) {
           for violation in violations {
             recordEvent(object, "GovernanceViolation", messageOf(violation))
           }
@@ -60,6 +62,7 @@ templateSnippets:
             return
           }
           if editsOnlyChallenges(object) {
+            // Such an edit is denied only if it adds a forbidden host.
             known := listHosts(renderSubject.stored)
             added := listHosts(object) | reject(host => known contains host)
             denied = denied | filter(each => each.ForbiddenHosts and added contains each.ForbiddenHosts[0])
@@ -72,7 +75,7 @@ templateSnippets:
         // A route can also break a rule through another object. Admission denies that object's edit if it adds a key
         // to this cell, and the object is in the route's namespace or has one of the `deniedKinds`. Other kinds are
         // exempt, or a tenant's route could block a shared Gateway.
-        var EnforceOnRoute = func(object any, violations []Violation) {
+        var EnforceOnRoute = func(object GovernedObject, violations []Violation) {
           Enforce(object, violations)
           for violation in violations | reject(each => each.Rule.enforcement == "audit") {
             kind, meta := object.kind, object.metadata

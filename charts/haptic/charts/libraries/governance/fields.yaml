@@ -1,10 +1,11 @@
-# Rules on fields. Their messages never quote an object's value, because a rule may cover a Secret.
+# Checks the rules on fields: `path`, `anyOf` and `satisfiedBy`.
+# Messages never quote an object's value, because a rule may cover a Secret.
 templateSnippets:
   util-governance-fields:
     template: |
-      {%- import "util-governance-values" for ExceededBound, IsMissing, IsNumber -%}
-      {%- import "util-governance-enforce" for Violation -%}
+      {%- import "util-governance-enforce" -%}
       {%- import "util-governance-rules" -%}
+      {%- import "util-governance-values" -%}
       {%%
         // What the value must be, or "" if it complies.
         var FieldRequirement = func(rule Rule, value any) string {
@@ -14,11 +15,11 @@ templateSnippets:
             return "set"
           case IsMissing(value):
             return ""
-          case isBounded and not IsNumber(value):
+          case isBounded and not IsNumeric(tostring(value)):
             return "a number without a unit"
-          case ExceededBound(rule, value) == "min":
+          case isBounded and ExceededBound(rule, tofloat(value)) == "min":
             return "at least " + tostring(rule.min)
-          case ExceededBound(rule, value) == "max":
+          case isBounded and ExceededBound(rule, tofloat(value)) == "max":
             return "at most " + tostring(rule.max)
           case rule.allowed != nil and toStringSlice(rule.allowed) not contains tostring(value):
             return "one of " + join(toStringSlice(rule.allowed), ", ")
@@ -28,20 +29,23 @@ templateSnippets:
           return ""
         }
 
+        // Whether the rule's path is spec.rules[*].host of Ingresses. hosts.yaml applies it to their other names too.
         var IsOnIngressHosts = func(rule Rule) bool {
           return rule.resource == "ingresses" and regex_search(rule.path, `^\W*spec\W+rules\W*\[\*\]\W+host\W*$`)
         }
 
         // Each value at the path, with nil for an element of [*] that lacks the field. A list counts as its elements.
-        var valuesAt = func(object any, path string) []any {
+        var valuesAt = func(object GovernedObject, path string) []any {
           values := []any{object}
           for part in split(trim(path, "{}"), "[*]") {
-            step, next := regexp(`^\.?(\w)`).ReplaceAll(trimPrefix(part, "$"), ".$1"), []any{}
+            // A part continues a path, so it is looked up below a made-up key.
+            step := regexp(`^\.?(\w)`).ReplaceAll(trimPrefix(part, "$"), ".$1")
+            next := []any{}
             for value in values {
               if part != "" {
                 value = jsonpathGet(map[string]any{"at": value}, "at" + step)
               }
-              if hasPrefix(toJSON(value), "[") and not IsMissing(value) {
+              if TypeOf(value) == "list" and value {
                 next = append(next, toSlice(value)...)
               } else {
                 next = append(next, value)
@@ -52,11 +56,11 @@ templateSnippets:
           return values
         }
 
-        var isSet = func(object any, path string) bool {
+        var isSet = func(object GovernedObject, path string) bool {
           return len(valuesAt(object, path) | reject(value => IsMissing(value))) > 0
         }
 
-        var FieldViolations = func(object any, rule Rule) []Violation {
+        var FieldViolations = func(object GovernedObject, rule Rule) []Violation {
           violations := []Violation{}
           switch {
           case rule.satisfiedBy != "" and not isSet(object, "spec.tls"):
@@ -79,7 +83,7 @@ templateSnippets:
         }
       %%}
 
-  # Sees the object with its defaults and clamped values.
+  # Checks each object of the resources that rules name, with its defaults and clamped values.
   features-007-governance-checks:
     incremental:
       group: governance-checks
@@ -95,7 +99,7 @@ templateSnippets:
           show toJSON(sources)
         %%}
     template: |
-      {%- import "util-governance-values" for RulesFor -%}
-      {%- import "util-governance-enforce" for Enforce, Violation -%}
-      {%- import "util-governance-fields" for FieldViolations -%}
-      {%- Enforce(item, RulesFor(source, item) | flat_map(rule => FieldViolations(item, rule))) -%}
+      {%- import "util-governance-enforce" -%}
+      {%- import "util-governance-fields" -%}
+      {%- import "util-governance-rules" -%}
+      {%- Enforce(item, FieldRules(source, item) | flat_map(rule => FieldViolations(item, rule))) -%}

@@ -2,7 +2,15 @@
 templateSnippets:
   util-governance-rules:
     template: |
+      {%- import "util-acme" for IsSolverIngress, IsSolverRoute -%}
+      {%- import "util-governance-values" -%}
+      {%- import "util-ingress-class" for IsOurs -%}
+      {%- import "util-object-records" for ObjectMeta -%}
       {%%
+        // An object of any watched kind.
+        type GovernedObject record { kind string; metadata ObjectMeta; spec any }
+
+        // An entry of extraContext.governance.rules, which check-rules.yaml has validated.
         type Rule record {
           name, resource, path, satisfiedBy, setting, pattern, onViolation, enforcement, message string
           enabled, required, forbid bool
@@ -11,7 +19,7 @@ templateSnippets:
           anyOf, hosts, kinds, namespaces, exemptNamespaces []string
         }
 
-        // In the order of their names.
+        // The enabled rules for a namespace, in the order of their names.
         var RulesIn = func(namespace string) []Rule {
           settings, rules := extraContext.governance, []Rule{}
           if not settings.enabled or toStringSlice(settings.exemptNamespaces) contains namespace {
@@ -27,39 +35,30 @@ templateSnippets:
           return rules
         }
 
-        // The rules that name no resource, and so judge the effect of every kind of route.
-        var RouteRules = func(object any) []Rule {
+        // The rules that name no resource, and so check the effect of every kind of route.
+        var RouteRules = func(object GovernedObject) []Rule {
           rules := RulesIn(object.metadata.namespace) | filter(rule => rule.resource == "")
-          return rules | filter(rule => not rule.kinds or rule.kinds contains tostring(object.kind))
+          return rules | filter(rule => not rule.kinds or rule.kinds contains object.kind)
         }
 
-        var WithNamespace = func(text string, object any) string {
-          return replace(text, "{namespace}", tostring(object.metadata.namespace))
-        }
-      %%}
-
-  util-governance-values:
-    template: |
-      {%- import "util-acme" for IsSolverIngress, IsSolverRoute -%}
-      {%- import "util-governance-rules" -%}
-      {%- import "util-ingress-class" for IsOurs -%}
-      {%%
         // An ACME solver lacks TLS and guards, and has its own kind of path. Other values stay checked, above all its
         // hosts: a challenge for another team's host would yield a certificate for it.
-        var exemptsSolver = func(object any, rule Rule) bool {
-          isSolver := rule.resource == "ingresses" and IsSolverIngress(object)
-          isSolver = isSolver or rule.resource == "httpRoutes" and IsSolverRoute(object)
+        var exemptsSolver = func(object GovernedObject, rule Rule) bool {
+          isSolver := rule.resource == "ingresses" and IsSolverIngress(object) or
+            rule.resource == "httpRoutes" and IsSolverRoute(object)
           if not isSolver or regex_search(rule.path, `\bspec\b.*\b(host|hostnames)\b`) {
             return false
           }
           if rule.path == "" or regex_search(rule.path, `\bspec\b.*\b(path|pathType|matches)\b`) {
             return true
           }
-          return regex_search(toJSON(jsonpathGet(object, rule.path)), `^(null|""|\{\}|\[(null,?)*\])$`)
+          // A path with [*] yields nil for each element that lacks the field.
+          value := jsonpathGet(object, rule.path)
+          return IsMissing(value) or toSlice(value) and not (toSlice(value) | reject(each => isNil(each)))
         }
 
-        // The rules on the fields of an object.
-        var RulesFor = func(source string, object any) []Rule {
+        // The rules on the fields of an object. `source` is its key in watchedResources.
+        var FieldRules = func(source string, object GovernedObject) []Rule {
           if source == "ingresses" and not IsOurs(object) {
             return nil
           }
@@ -67,22 +66,18 @@ templateSnippets:
           return rules | reject(rule => exemptsSolver(object, rule))
         }
 
-        var IsMissing = func(value any) bool {
-          return isNil(value) or []string{`""`, "[]", "{}"} contains toJSON(value)
-        }
-
-        var IsNumber = func(value any) bool {
-          return regex_search(tostring(value), `^-?\d{1,15}(\.\d+)?$`)
-        }
-
         // "min" or "max" if the number lies beyond that bound of the rule, else "".
-        var ExceededBound = func(rule Rule, value any) string {
-          if not isNil(rule.min) and tofloat(value) < tofloat(rule.min) {
+        var ExceededBound = func(rule Rule, number float64) string {
+          if not isNil(rule.min) and number < tofloat(rule.min) {
             return "min"
           }
-          if not isNil(rule.max) and tofloat(value) > tofloat(rule.max) {
+          if not isNil(rule.max) and number > tofloat(rule.max) {
             return "max"
           }
           return ""
+        }
+
+        var WithNamespace = func(text string, object GovernedObject) string {
+          return replace(text, "{namespace}", object.metadata.namespace)
         }
       %%}

@@ -1,56 +1,15 @@
-# Rules on settings of the catalog.
+# Checks the rules with `setting` against the effective values that effects.yaml computes for a route.
 templateSnippets:
-  util-governance-settings:
-    template: |
-      {%- import "util-governance-rules" -%}
-      {%%
-        // Reads a rule's text as an annotation's. Returns the value, or else what was expected.
-        var ParseSetting = func(setting string, text string) (any, string) {
-          entry, parsed := extraContext.annotationSettings[setting], map[string]any{}
-          _ = render_glob "annotation-parse-value" inherit_context
-          return parsed.value, tostring(parsed.expected)
-        }
-
-        // A bound is a number, or has a unit.
-        var BoundOf = func(rule Rule, name string) float64 {
-          if text, hasUnit := rule[name].(string); hasUnit {
-            value, _ := ParseSetting(rule.setting, text)
-            return tofloat(toint(value))
-          }
-          return tofloat(rule[name])
-        }
-
-        // The fix for a rule that does not fit its setting, or "".
-        var FindRuleError = func(rule Rule) string {
-          entry := extraContext.annotationSettings[rule.setting]
-          if isNil(entry) {
-            return "there is no setting " + rule.setting + ". Use an annotation's name without haproxy-haptic.org/"
-          }
-          bounds := []any{rule.min, rule.max} | reject(each => isNil(each))
-          isNumeric := regex_search(tostring(entry["type"]), `^(number|positive|port|weight|duration|seconds|size)$`)
-          if bounds and not isNumeric {
-            return rule.setting + " is not a number. Use allowed or pattern"
-          }
-          for value in append(bounds | reject(each => regex_search(toJSON(each), `^\d`)), rule.allowed...) {
-            if _, expected := ParseSetting(rule.setting, replace(tostring(value), "{namespace}", "a")); expected != "" {
-              return toJSON(value) + " is no value of " + rule.setting + ". Use " + expected
-            }
-          }
-          if len(bounds) == 2 and BoundOf(rule, "min") > BoundOf(rule, "max") {
-            return "min must not exceed max"
-          }
-          return ""
-        }
-      %%}
-
-  util-governance-judge:
+  util-governance-check-settings:
     template: |
       {%- import "util-governance-effects" -%}
-      {%- import "util-governance-enforce" for EnforceOnRoute, Violation -%}
+      {%- import "util-governance-enforce" -%}
+      {%- import "util-governance-route" -%}
       {%- import "util-governance-rules" -%}
-      {%- import "util-governance-settings" for BoundOf, ParseSetting -%}
+      {%- import "util-governance-settings" -%}
+      {%- import "util-governance-values" -%}
       {%%
-        // A pattern for the settings that this key of a layer can change in a way that no rule can judge. A rule on
+        // A pattern for the settings that this key of a layer can change in a way that no rule can check. A rule on
         // hosts has the setting "".
         var reachOf = func(key string) string {
           switch key {
@@ -83,26 +42,29 @@ templateSnippets:
           return ""
         }
 
-        // A header is a pair, and counts as "Name: value".
+        // A setting's value as a list of texts. A header is a pair, and counts as "Name: value".
         var itemsOf = func(value any) []string {
-          if not hasPrefix(toJSON(value), "[") {
+          if TypeOf(value) != "list" {
             return []string{tostring(value)}
           }
           return toSlice(value) | map(func(each any) string {
-            if hasPrefix(toJSON(each), "[") {
+            if TypeOf(each) == "list" {
               return join(toStringSlice(each), ": ")
             }
             return tostring(each)
           })
         }
 
+        // Whether the allowed networks contain every address of `networks`.
         var isWithin = func(networks []string, allowed []string) bool {
           blocks := cidr_partition(append(append([]string{}, networks...), allowed...))
           inside := index_by(allowed | flat_map(each => toStringSlice(blocks[each])), block => block)
-          return not (networks | flat_map(each => toStringSlice(blocks[each])) | reject(block => inside contains block))
+          needed := networks | flat_map(each => toStringSlice(blocks[each]))
+          return not (needed | reject(block => inside contains block))
         }
 
-        var isAllowed = func(route JudgedRoute, rule Rule, value any) bool {
+        // Whether the rule's `allowed` covers each item of the value.
+        var isAllowed = func(route GovernedRoute, rule Rule, value any) bool {
           kind, allowed := extraContext.annotationSettings[rule.setting]["type"], []string{}
           for text in toStringSlice(rule.allowed) {
             if kind == "reference" and text not contains "/" {
@@ -123,12 +85,13 @@ templateSnippets:
           return isWithin(networks, allowed | reject(each => hasPrefix(each, "!")))
         }
 
+        // A route without a limit exceeds every maximum.
         var needsValue = func(rule Rule) bool {
           return rule.required or not isNil(rule.max) and IsLimit(rule.setting)
         }
 
         // What the effect must be, or "" if it complies.
-        var requirement = func(route JudgedRoute, rule Rule, effect Effect) string {
+        var requirement = func(route GovernedRoute, rule Rule, effect Effect) string {
           switch {
           case needsValue(rule) and not effect.Value:
             return "set"
@@ -150,7 +113,7 @@ templateSnippets:
         }
 
         // Guards add up, so one that complies is enough. Any other setting must comply wherever it is set.
-        var settingRequirement = func(route JudgedRoute, rule Rule) string {
+        var settingRequirement = func(route GovernedRoute, rule Rule) string {
           effects := EffectsOf(route, rule.setting)
           switch {
           case rule.forbid and effects | filter(each => each.Value and not each.IsImplied):
@@ -172,7 +135,7 @@ templateSnippets:
         }
 
         // Names the annotations and objects that configure the setting's feature, as the route's author knows them.
-        var hintFor = func(route JudgedRoute, setting string) string {
+        var hintFor = func(route GovernedRoute, setting string) string {
           catalog, origins := extraContext.annotationSettings, []string{}
           readsAddress := regex_search(setting, `^rate-limit-key$|-source-range$|^client-lists$`)
           isRelated := func(name string) bool {
@@ -183,7 +146,7 @@ templateSnippets:
           for name in keys(route.sources) | filter(each => isRelated(each)) {
             origin := route.sources[name]
             if origin.layer {
-              origins = append(origins, sprint(origin.key, " of ", origin.layer))
+              origins = append(origins, origin.key + " of " + origin.layer)
             } else {
               origins = append(origins, tostring(origin.key))
             }
@@ -199,27 +162,37 @@ templateSnippets:
           return "Check " + join(unique(origins), ", ") + "."
         }
 
-        var HasRouteRules = func(object any) bool {
+        var HasRouteRules = func(object GovernedObject) bool {
           return len(RouteRules(object)) > 0
         }
 
-        var JudgeSettings = func(route JudgedRoute) {
+        // The violation, or an empty one. `opaque` are the keys of its layers for which reachOf has a pattern.
+        var findViolation = func(route GovernedRoute, rule Rule, opaque []string) Violation {
+          causes := opaque | filter(key => key != rule.setting and regex_search(rule.setting, reachOf(key)))
+          problem, hint := "", ""
+          if causes and causes[0] == "sourceAddress.configMapRef" {
+            problem = "The rule needs the addresses of a policy's sourceAddress.configMapRef. Create that ConfigMap."
+          } else if causes {
+            problem = "The rule cannot evaluate the effect of " + causes[0] + ". Remove that."
+          } else if rule.setting == "" {
+            return Violation{}
+          } else if expected := settingRequirement(route, rule); expected != "" {
+            problem = "The effective " + rule.setting + " must be " + expected + "."
+            hint = hintFor(route, rule.setting)
+          } else {
+            return Violation{}
+          }
+          return Violation{Rule: rule, Problem: route.location + problem, Hint: hint}
+        }
+
+        var CheckSettings = func(route GovernedRoute) {
+          // These snippets add the layers of optional libraries to `route`.
+          _ = render_glob "governance-layers-*" inherit_context
           opaque := route.layers | flat_map(layer => keys(layer) | filter(key => reachOf(key) != "" and layer[key]))
           violations := []Violation{}
           for rule in RouteRules(route.object) | filter(each => each.satisfiedBy == "") {
-            causes := opaque | filter(key => key != rule.setting and regex_search(rule.setting, reachOf(key)))
-            if causes and causes[0] == "sourceAddress.configMapRef" {
-              problem := "The rule needs the addresses of a policy's sourceAddress.configMapRef. Create that ConfigMap."
-              violations = append(violations, Violation{Rule: rule, Problem: route.location + problem})
-            } else if causes {
-              problem := "The rule cannot evaluate the effect of " + causes[0] + ". Remove that."
-              violations = append(violations, Violation{Rule: rule, Problem: route.location + problem})
-            } else if rule.setting == "" {
-              continue
-            } else if expected := settingRequirement(route, rule); expected != "" {
-              problem := route.location + "The effective " + rule.setting + " must be " + expected + "."
-              hint := hintFor(route, rule.setting)
-              violations = append(violations, Violation{Rule: rule, Problem: problem, Hint: hint})
+            if violation := findViolation(route, rule, opaque); violation.Problem != "" {
+              violations = append(violations, violation)
             }
           }
           EnforceOnRoute(route.object, violations)

@@ -1,5 +1,8 @@
-# A rule judges a field of a watched resource (fields.yaml, defaults.yaml), or the effect of a route in any spelling.
-# For the latter, the files in routes/ describe each kind of route to hosts.yaml and setting-rules.yaml.
+# Enforces the operator's rules. A violation is denied at admission, and reported in an Event otherwise.
+#
+# A rule with `resource` checks a field of that watched resource (fields.yaml), or changes it (defaults.yaml).
+# Any other rule checks the effect of a route, whichever annotation, policy or Middleware causes it. The files in
+# routes/ describe each kind of route to hosts.yaml and setting-rules.yaml.
 templatingSettings:
   extraContext:
     # docs/guides/governance.md describes the fields of a rule.
@@ -10,104 +13,3 @@ templatingSettings:
     settingRules:
       governance.rules: {open: true}
       governance.rules.*: {open: true}
-
-templateSnippets:
-  features-005-check-governance:
-    template: |
-      {%- import "util-governance-settings" for FindRuleError -%}
-      {%%-
-        fields := split("enabled resource path anyOf satisfiedBy setting hosts kinds required forbid min max allowed " +
-          "pattern default onViolation enforcement namespaces exemptNamespaces message", " ")
-        kinds := split("Ingress HTTPRoute GRPCRoute TLSRoute TCPRoute Gateway ListenerSet IngressRoute " +
-          "IngressRouteTCP", " ")
-        // Fields of Go HAPTIC, with their alternatives.
-        unsupported := map[string]string{
-          "selector": "Limit the rule with namespaces or exemptNamespaces",
-          "defaultFrom": "Use default, in one rule for each group of namespaces",
-        }
-        for name, rule := range extraContext.governance.rules {
-          check := func(isValid bool, fix string) {
-            if not isValid {
-              fail("extraContext.governance.rules." + name + ": " + fix + ".")
-            }
-          }
-          hasType := func(key string, pattern string) bool {
-            return isNil(rule[key]) or regex_search(toJSON(rule[key]), pattern)
-          }
-          allowOnly := func(isAllowed bool, names string, partner string) {
-            given := split(names, " ") | filter(key => not isNil(rule[key]))
-            check(isAllowed or not given, join(given, " and ") + " can only be used with " + partner)
-          }
-          for key in keys(rule) {
-            check(unsupported[key] == "", key + " is not supported. " + unsupported[key])
-            check(fields contains key, key + " is not a field. Use one of " + join(fields, ", "))
-          }
-          check(not isNil(rule.enabled) and hasType("enabled", `^(true|false)$`), "set enabled to true or false")
-          if not rule.enabled {
-            continue
-          }
-          for key in []string{"required", "forbid"} {
-            check(hasType(key, `^(true|false)$`), "set " + key + " to true or false")
-          }
-          for key in []string{"resource", "path", "setting", "min", "max", "pattern", "message"} {
-            check(hasType(key, `^[^\[{]`), key + " must be a single value, not a list or a map")
-          }
-          for key in []string{"anyOf", "allowed", "hosts", "kinds", "namespaces", "exemptNamespaces"} {
-            check(hasType(key, `^\[`), key + " must be a list")
-            nested := toSlice(rule[key]) | filter(each => regex_search(toJSON(each), `^[\[{]`))
-            check(not nested, key + " has a list or a map as an item. Put text such as {namespace} in quotes")
-          }
-          check(hasType("enforcement", `^"(reject|audit)"$`), "set enforcement to reject or audit")
-          check(hasType("onViolation", `^"(reject|clamp)"$`), "set onViolation to reject or clamp")
-          check(hasType("satisfiedBy", `^"tls"$`), "satisfiedBy can only be tls")
-          problem := regex_error(tostring(rule.pattern))
-          check(problem == "", "correct the pattern: " + problem)
-          for namespace in toStringSlice(rule.namespaces) {
-            check(not (toStringSlice(rule.exemptNamespaces) contains namespace),
-              "remove " + namespace + " from namespaces or from exemptNamespaces")
-          }
-
-          selectors := []string{"path", "anyOf", "satisfiedBy", "setting", "hosts"} | filter(key => rule[key])
-          check(len(selectors) == 1, "set exactly one of path, anyOf, satisfiedBy, setting and hosts")
-          path, hasResource := tostring(rule.path), tostring(rule.resource) != ""
-          check(hasResource or path == "" and not rule.anyOf,
-            "set resource to a key of watchedResources, such as ingresses")
-          check(not hasResource or not (rule.setting or rule.hosts or rule.kinds),
-            "remove resource. A rule with setting, hosts or kinds checks routes")
-          allowOnly(path != "" or rule.setting, "min max allowed pattern", "path or setting")
-          allowOnly(path != "", "default", "path")
-          allowOnly(not isNil(rule.setting), "forbid", "setting")
-          for kind in toStringSlice(rule.kinds) {
-            check(kinds contains kind, "kinds has " + kind + ". Use some of " + join(kinds, ", "))
-          }
-          for host in toStringSlice(rule.hosts) {
-            isName := regex_search(replace(host, "{namespace}", "a"), `^(\*\.)?[-a-z\d]+(\.[-a-z\d]+)*$`)
-            check(isName, "hosts has " + toJSON(host) + ". Use lower-case names such as *.{namespace}.example.com")
-          }
-
-          limits := []string{"min", "max", "allowed", "pattern", "default"} | filter(key => not isNil(rule[key]))
-          clamps := rule.onViolation == "clamp"
-          if rule.setting {
-            check(not clamps, "clamp can only be used with path")
-            check(limits or rule.required or rule.forbid, "add required, forbid, min, max, allowed or pattern")
-            check(not rule.forbid or not (limits or rule.required), "forbid cannot be combined with another check")
-            problem = FindRuleError(rule)
-            check(problem == "", problem)
-            continue
-          }
-          check(hasType("min", `^-?\d`) and hasType("max", `^-?\d`), "min and max must be numbers")
-          for each in append(toStringSlice(rule.anyOf), path) | filter(each => each != "") {
-            _ = jsonpathGet(map[string]any{}, each)
-            // A default works without seeing the field, but a check would treat every object alike.
-            isHidden := extraContext.governance.enabled and resource(tostring(rule.resource)).Ignores(each)
-            check(not isHidden or not isNil(rule["default"]),
-              "the watch ignores " + each + ". Remove it from ignoreFields of watchedResources." + rule.resource)
-          }
-          check(path == "" or limits or rule.required, "add required, min, max, allowed, pattern or default")
-          hasMin, hasMax := not isNil(rule.min), not isNil(rule.max)
-          check(not hasMin or not hasMax or tofloat(rule.min) <= tofloat(rule.max), "min must not exceed max")
-          check(not clamps or hasMin or hasMax, "clamp needs min or max")
-          check(not (path contains "[*]") or not clamps and isNil(rule["default"]),
-            "default and clamp need a path without [*]")
-        }
-      -%%}

@@ -103,6 +103,6 @@ templateSnippets:
           compressedTypes, traefikRouter, traefikService any
 
           // governance
-          judgedBackend any
+          governedBackend any
         }
       %%}

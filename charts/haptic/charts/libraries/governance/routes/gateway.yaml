@@ -1,4 +1,4 @@
-# Describes Gateway API objects to the rules.
+# The hooks that check Gateway API objects against the rules.
 requires: [gatewayClasses, gateways, referenceGrants]
 templateSnippets:
   # A listener claims its hostname even without a route.
@@ -7,11 +7,11 @@ templateSnippets:
     template: &listeners |
       {%- import "util-gateway" for ObjectKey -%}
       {%- import "util-gateway-cells" for SelectParent -%}
-      {%- import "util-governance-hosts" for JudgeHosts -%}
+      {%- import "util-governance-hosts" -%}
       {%%-
         if _, isOurs := SelectParent(ObjectKey(item)); isOurs {
           hosts := toSlice(item.spec.listeners) | map(each => tostring(each.hostname))
-          JudgeHosts(item, hosts | reject(host => host == ""))
+          CheckHosts(item, hosts | reject(host => host == ""))
         }
       -%%}
 
@@ -25,20 +25,21 @@ templateSnippets:
   # Inherits: attachments, route
   gateway-published-900-governance:
     template: |
-      {%- import "util-governance-hosts" for JudgeHosts -%}
+      {%- import "util-governance-hosts" -%}
       {%%-
         for attachment in attachments {
           if not renderSubject.rejected and attachment.Listener.mode != "TCP" {
-            JudgeHosts(route, attachment.Hostnames)
+            CheckHosts(route, attachment.Hostnames)
           }
         }
       -%%}
 
-  # By now, the sections of the rule's policies have replaced its annotations.
+  # Keeps the annotations for the last hook. By now, the sections of the rule's policies have replaced its annotations.
   # Inherits: a, route
   annotation-policy-995-governance:
-    template: '{% route["judgedContext"] = a %}'
+    template: '{% route["governedAnnotations"] = a %}'
 
+  # Keeps the guards of each policy as a layer for the last hook.
   # Inherits: policyContext
   rule-policies-900-governance:
     requires: [routePolicies]
@@ -68,82 +69,28 @@ templateSnippets:
           }
           layers = append(layers, guards)
         }
-        policyContext.View["judgedPolicies"] = layers
+        policyContext.View["governedPolicies"] = layers
       -%%}
 
-  util-governance-filters:
-    template: |
-      {%- import "util-gateway-records" -%}
-      {%%
-        var headerSettings = func(side string, modifier HeaderModifier) map[string]any {
-          return map[string]any{
-            side + "-set-header": modifier.set | map(each => []any{each.name, each.value}),
-            side + "-add-header": modifier.add | map(each => []any{each.name, each.value}),
-            side + "-remove-header": modifier.remove,
-          }
-        }
-
-        // The settings that have the filter's effect, or else its type as a key.
-        var FilterSettings = func(routeFilter RouteFilter, namespace string) map[string]any {
-          switch routeFilter["type"] {
-          case "RequestHeaderModifier":
-            return headerSettings("request", routeFilter.requestHeaderModifier)
-          case "ResponseHeaderModifier":
-            return headerSettings("response", routeFilter.responseHeaderModifier)
-          case "ExternalAuth":
-            auth := routeFilter.externalAuth
-            host := sprint(auth.backendRef.name, ".", fallback(auth.backendRef.namespace, namespace), ".svc")
-            url := sprintf("%s://%s:%v", toLower(auth.protocol), host, auth.backendRef.port) + tostring(auth.http.path)
-            return map[string]any{"auth-url": url}
-          }
-          return map[string]any{routeFilter["type"]: true}
-        }
-      %%}
-
+  # Checks the settings and the TLS of a rule on one listener.
   # Inherits: attachment, object, options, route, rule
   gateway-route-zzzz-governance:
     template: |
-      {%- import "util-gateway-attach" for Parents -%}
-      {%- import "util-gateway-backends" for IsStreamRoute -%}
-      {%- import "util-gateway-records" -%}
-      {%- import "util-governance-effects" -%}
-      {%- import "util-governance-filters" for FilterSettings -%}
-      {%- import "util-governance-hosts" for ReportMissingTLS -%}
-      {%- import "util-governance-judge" for HasRouteRules, JudgeSettings -%}
+      {%- import "util-governance-check-settings" -%}
+      {%- import "util-governance-gateway-rules" -%}
+      {%- import "util-governance-hosts" -%}
+      {%- import "util-governance-route" -%}
       {%%-
         if route.isChallenge or not HasRouteRules(object) {
           return
         }
-        isPlain := func(each Listener) bool { return each.mode == "HTTP" or each.mode == "TCP" }
-        listener, judged := attachment.Listener, RouteOf(object, route.judgedContext)
-        judged.location = "spec.rules[" + split(route.id, "/")[3] + "]: "
-        judged.layers = append(judged.layers, toSlice(route.judgedPolicies)...)
-        judged.isPlainOnly, judged.isTLSOnly = isPlain(listener), not isPlain(listener)
-        judged.isStream, judged.isIdle = IsStreamRoute(object), route.unresolved.reason == "PolicyNotFound"
-        AddLayer(judged, map[string]any{"timeouts": rule.timeouts, "retry": not isNil(rule.retry)})
-        AddLayer(judged, map[string]any{"sessionPersistence": not isNil(rule.sessionPersistence)})
-        if listener.mode == "Passthrough" {
-          AddLayer(judged, map[string]any{"ssl-passthrough": true})
-        }
-        if listener.clientCA != "" and not listener.insecureFallback {
-          AddLayer(judged, map[string]any{"auth-tls-secret": attachment.Gateway.key})
-        }
-        ofBackends := rule.backendRefs | flat_map(ref => ref.filters) | reject(each => each["type"] == "ExternalAuth")
-        for each in append(ofBackends, rule.filters...) {
-          AddLayer(judged, FilterSettings(each, object.metadata.namespace))
-        }
-        if judged.isPlainOnly and rule.filters | filter(each => each.requestRedirect.scheme == "https") {
-          judged.isIdle, judged.layers = true, []any{map[string]any{"https-redirect": true}}
-        }
-        _ = render_glob "governance-layers-*" inherit_context
-        JudgeSettings(judged)
-
-        if judged.isTLSOnly or judged.awaitsMiddleware or HasSetting(judged, "https-redirect") {
+        governed := DescribeRule(attachment, rule, route)
+        CheckSettings(governed)
+        if not LacksTLS(governed) {
           return
         }
         if isNil(options.hostsWithTLS) {
-          secure := Parents(object) | flat_map(parent => parent.Attachments) | reject(each => isPlain(each.Listener))
-          options["hostsWithTLS"] = secure | flat_map(each => each.Hostnames)
+          options["hostsWithTLS"] = HostsWithTLS(object)
         }
         if attachment.Hostnames | reject(host => options.hostsWithTLS contains host) {
           ReportMissingTLS(object, "Each host needs a listener with TLS, unless the route only redirects to HTTPS.")

@@ -1,11 +1,11 @@
 # Describes Ingresses to the rules. By now, the annotations of every dialect have become settings of the catalog.
 # Other sources run these hooks too, with an object that only resembles an Ingress.
 templateSnippets:
-  # These names are claims even if no path is served for them.
+  # Checks the listed hosts and aliases. They are claims even if no path is served for them.
   # Inherits: ingress, options
   ingress-options-900-governance:
     template: |
-      {%- import "util-governance-hosts" for JudgeHosts, ListedHosts -%}
+      {%- import "util-governance-hosts" -%}
       {%%-
         // The options are also read for another Ingress, whose certificate this one uses.
         isOwn := ingress.metadata.namespace == renderSubject.namespace and ingress.metadata.name == renderSubject.name
@@ -19,15 +19,15 @@ templateSnippets:
         for setting in []string{"host-alias", "redirect-from"} {
           hosts = append(hosts, toStringSlice(s[setting])...)
         }
-        JudgeHosts(ingress, hosts)
+        CheckHosts(ingress, hosts)
       -%%}
 
-  # Sees each route, whichever annotation has added its host.
+  # Checks the host and the TLS of each route, whichever annotation has added it.
   # Inherits: published
   ingress-announce-900-governance:
     template: |
       {%- import "util-acme" for IsChallengePath -%}
-      {%- import "util-governance-hosts" for JudgeHostExpression, JudgeHosts, ReportMissingTLS -%}
+      {%- import "util-governance-hosts" -%}
       {%- import "util-listed-certificates" for ListsHost -%}
       {%%-
         ingress, route := published.Ingress, published.Route
@@ -35,9 +35,9 @@ templateSnippets:
           return
         }
         if route.HostPattern == "" {
-          JudgeHosts(ingress, []string{route.Host})
+          CheckHosts(ingress, []string{route.Host})
         } else if first_seen("governance-expression") {
-          JudgeHostExpression(ingress)
+          CheckHostExpression(ingress)
         }
         // A name that only redirects has the default backend.
         needsTLS := route.Backend != "default_backend" and not IsChallengePath(route.Path)
@@ -54,37 +54,37 @@ templateSnippets:
         }
       -%%}
 
-  # The annotations of a Service override those of the Ingress.
+  # Keeps the backend's settings for the next hook, because the annotations of a Service override those of the Ingress.
   # Inherits: options, s
   annotation-backend-990-governance:
-    template: '{% if not options.isDetour %}{% options["judgedBackend"] = s %}{% end %}'
+    template: '{% if not options.isDetour %}{% options["governedBackend"] = s %}{% end %}'
 
+  # Checks the settings of each path.
   # Inherits: ingress, options, path, route
   ingress-finish-950-governance:
     template: |
       {%- import "util-acme" for IsChallengePath -%}
-      {%- import "util-governance-effects" -%}
-      {%- import "util-governance-judge" for HasRouteRules, JudgeSettings -%}
+      {%- import "util-governance-check-settings" -%}
+      {%- import "util-governance-route" -%}
       {%- import "util-listed-certificates" for ListsHost -%}
       {%%-
-        ofBackend := options.judgedBackend
-        options["judgedBackend"] = nil
+        ofBackend := options.governedBackend
+        options["governedBackend"] = nil
         // The paths of one host and Service have the same settings.
-        isJudged := IsChallengePath(tostring(path.path)) or
+        isChecked := IsChallengePath(tostring(path.path)) or
           not first_seen("governance-path", route.host, path.backend.service.name, route.skip)
-        if isJudged or source != "ingresses" or not HasRouteRules(ingress) {
+        if isChecked or source != "ingresses" or not HasRouteRules(ingress) {
           return
         }
-        judged := RouteOf(ingress, options.annotations)
-        s := merge(judged.layers[0], ofBackend)
+        governed := DescribeRoute(ingress, options.annotations)
+        s := merge(governed.layers[0], ofBackend)
         hasTLS := options.hostHasTLS or ListsHost(ingress, route.host)
-        s["https-redirect"] = s["https-redirect"] or s["https-redirect-tls-hosts"] and hasTLS or
-          route.flags contains "https-redirect" or tostring(route.policy) contains "https_redirect,"
+        hasRedirect := route.flags contains "https-redirect" or tostring(route.policy) contains "https_redirect,"
+        s["https-redirect"] = s["https-redirect"] or s["https-redirect-tls-hosts"] and hasTLS or hasRedirect
         s["server-snippet"] = s["server-snippet"] or options.nginxServer.text
-        judged.layers = []any{s}
+        governed.layers = []map[string]any{s}
         // A canary has the guards of its main Ingress.
-        judged.isIdle, judged.isStream = not not route.skip, not not s["ssl-passthrough"]
-        var rule, listener any
-        _ = render_glob "governance-layers-*" inherit_context
-        JudgeSettings(judged)
+        governed.isIdle = not not route.skip
+        governed.isStream = HasSetting(governed, "ssl-passthrough")
+        CheckSettings(governed)
       -%%}

@@ -1,5 +1,6 @@
 # Describes Traefik's own kinds of route to the rules.
 templateSnippets:
+  # Checks each rule of an IngressRoute once for each of its hosts, because hosts can have defaults.
   routes-892-governance-traefik:
     requires: [traefikIngressRoutes]
     incremental:
@@ -8,9 +9,9 @@ templateSnippets:
       consumes: [route-inputs]
       effects: &effects [publishValue, recordEvent, registerFile]
     template: &routes |
-      {%- import "util-governance-effects" -%}
-      {%- import "util-governance-hosts" for JudgeHosts, ListedHosts, ReportMissingTLS -%}
-      {%- import "util-governance-judge" for HasRouteRules, JudgeSettings -%}
+      {%- import "util-governance-hosts" -%}
+      {%- import "util-governance-check-settings" -%}
+      {%- import "util-governance-route" -%}
       {%- import "util-read-annotations" for ReadLayers, ReadService -%}
       {%- import "util-route-layers" for HostLayer -%}
       {%- import "util-traefik-ingress-view" for IsSelected -%}
@@ -21,23 +22,22 @@ templateSnippets:
         if not HasRouteRules(item) or not IsSelected(item) {
           return
         }
-        read := ReadIngressRoute(item)
-        view, option := read.View, OptionOfRoute(read.Object, read.EntryPoints)
-        JudgeHosts(item, ListedHosts(view))
-        protocols := read.EntryPoints | map(name => ProtocolOf(name))
-        for each in read.Rules {
-          for host in unique(each.Matches | map(match => match.Host)) {
-            a := ReadLayers("ingressroute", view, HostLayer(view.metadata.namespace, host))
-            judged := RouteOf(item, WithTLSOption(a, view, option))
-            judged.location = each.Field + ": "
-            judged.isPlainOnly, judged.isTLSOnly = protocols not contains "https", protocols not contains "http"
-            for service in toSlice(each.Spec.services) {
-              AddLayer(judged, ReadService(view, tostring(service.name)).settings)
+        parsed := ReadIngressRoute(item)
+        view, option := parsed.View, OptionOfRoute(parsed.Object, parsed.EntryPoints)
+        CheckHosts(item, ListedHosts(view))
+        protocols := parsed.EntryPoints | map(name => ProtocolOf(name))
+        for rule in parsed.Rules {
+          for host in unique(rule.Matches | map(match => match.Host)) {
+            annotations := ReadLayers("ingressroute", view, HostLayer(view.metadata.namespace, host))
+            governed := DescribeRoute(item, WithTLSOption(annotations, view, option))
+            governed.location = rule.Field + ": "
+            governed.isPlainOnly, governed.isTLSOnly = protocols not contains "https", protocols not contains "http"
+            for service in toSlice(rule.Spec.services) {
+              AddLayer(governed, ReadService(view, tostring(service.name)).settings)
             }
-            var rule, listener any = merge(each.Spec, map[string]any{"entryPoints": read.EntryPoints}), nil
-            _ = render_glob "governance-layers-*" inherit_context
-            JudgeSettings(judged)
-            if not (judged.isTLSOnly or judged.awaitsMiddleware or HasSetting(judged, "https-redirect")) {
+            governed.rule, governed.entryPoints = rule.Spec, parsed.EntryPoints
+            CheckSettings(governed)
+            if LacksTLS(governed) {
               ReportMissingTLS(item, "spec.tls must be set, unless the route only redirects to HTTPS.")
             }
           }
@@ -49,13 +49,14 @@ templateSnippets:
     incremental: {source: containousIngressRoutes, group: routes, consumes: [route-inputs], effects: *effects}
     template: *routes
 
+  # Checks each rule of an IngressRouteTCP, whose only guards are the allow lists of its MiddlewareTCPs.
   routes-894-governance-traefik-tcp:
     requires: [traefikIngressRouteTCPs]
     incremental: {source: traefikIngressRouteTCPs, group: routes, consumes: [route-inputs], effects: *effects}
     template: &streams |
-      {%- import "util-governance-effects" -%}
-      {%- import "util-governance-hosts" for JudgeHosts, ListedHosts, ReportMissingTLS -%}
-      {%- import "util-governance-judge" for HasRouteRules, JudgeSettings -%}
+      {%- import "util-governance-hosts" -%}
+      {%- import "util-governance-check-settings" -%}
+      {%- import "util-governance-route" -%}
       {%- import "util-read-annotations" for ReadLayers -%}
       {%- import "util-traefik-lookup" for LookUp -%}
       {%- import "util-traefik-read-tcp" for ReadStreamRoute, StreamRoute -%}
@@ -63,20 +64,21 @@ templateSnippets:
         if not HasRouteRules(item) {
           return
         }
-        read := ReadStreamRoute(item)
-        JudgeHosts(item, ListedHosts(read.View))
-        for rule in read.Rules {
-          judged, tls := RouteOf(item, ReadLayers("ingressroutetcp", read.View)), read.Object.spec.tls
-          judged.location, judged.isStream, judged.isTLSOnly = rule.Field + ": ", true, not isNil(tls)
-          AddLayer(judged, map[string]any{"ssl-passthrough": tls.passthrough})
+        parsed := ReadStreamRoute(item)
+        CheckHosts(item, ListedHosts(parsed.View))
+        for rule in parsed.Rules {
+          governed := DescribeRoute(item, ReadLayers("ingressroutetcp", parsed.View))
+          tls := parsed.Object.spec.tls
+          governed.location, governed.isStream, governed.isTLSOnly = rule.Field + ": ", true, not isNil(tls)
+          AddLayer(governed, map[string]any{"ssl-passthrough": tls.passthrough})
           for reference in toSlice(rule.Spec.middlewares) {
             found, problem := LookUp(item, "MiddlewareTCPs", reference)
             list := fallback(dig(found, "spec", "ipAllowList"), dig(found, "spec", "ipWhiteList"))
-            AddLayer(judged, map[string]any{"allowlist-source-range": dig(list, "sourceRange")})
-            judged.isIdle = judged.isIdle or problem != ""
+            AddLayer(governed, map[string]any{"allowlist-source-range": dig(list, "sourceRange")})
+            governed.isIdle = governed.isIdle or problem != ""
           }
-          JudgeSettings(judged)
-          if not judged.isTLSOnly {
+          CheckSettings(governed)
+          if not governed.isTLSOnly {
             ReportMissingTLS(item, "spec.tls must be set.")
           }
         }
