@@ -119,12 +119,14 @@ templateSnippets:
         }
       %%}
 
-  annotation-keys-750-migration-leftovers:
+  annotation-read-as-750-migration-leftovers:
     template: |
+      {%- import "util-annotation-contexts" for KeyContext -%}
       {%- import "util-haproxy-scope" for IsLeftover -%}
       {%- import "util-ingress-class" for ClassOf -%}
       {%%-
-        for key in keys(layer.Values) | filter(each => IsLeftover(ClassOf(a.ingress | fallback(a.object)), each)) {
-          readAs[key] = ""
+        ingress := keyContext.annotations.ingress | fallback(keyContext.annotations.object)
+        for key in keys(keyContext.values) | filter(each => IsLeftover(ClassOf(ingress), each)) {
+          keyContext.readAs[key] = ""
         }
       -%%}
