@@ -1,7 +1,7 @@
 # Adds the snippet annotations to routes. A route with a snippet has these steps:
 #   nginx_server, nginx_location  the programs; lua/nginx-routing.lua runs their rewrite phase right after routing
 #   nginx_access, nginx_allow     answers with the result of that phase, and applies allow and deny
-#   nginx_auth                    the program of the auth-snippet (variables.yaml and auth.yaml)
+#   nginx_auth                    the program of the auth-snippet (auth.yaml)
 #   nginx_proxy                   sets the path and the request headers for the pod
 templatingSettings:
   extraContext:
