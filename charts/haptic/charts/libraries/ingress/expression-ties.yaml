@@ -36,7 +36,7 @@ templateSnippets:
 
   util-expression-ties:
     template: |
-      {%- import "util-expression-records" for Expression, ExpressionCandidate, ExpressionTie -%}
+      {%- import "util-expression-records" for Expression, ListedExpression, ExpressionTie -%}
       {%%
         // The candidate at `position`. `key` is its own text, or that of an older route that it must not pass.
         // The greatest `rank` is tried first.
@@ -61,7 +61,7 @@ templateSnippets:
         }
 
         // Takes the positions of candidates that may match the same request, and returns them in the order to try.
-        var sortTied = func(candidates []ExpressionCandidate, positions []int) []int {
+        var sortTied = func(candidates []ListedExpression, positions []int) []int {
           // A kind is a start with a set of guards. Of each kind, only the route that is tried last can hold one back.
           routes, lastOfKind := []tiedRoute{}, map[string]tiedRoute{}
           for position in positions {
@@ -98,13 +98,13 @@ templateSnippets:
         }
 
         // Takes the candidates of a host, sorted by precedence and age, and returns them in the order to try.
-        var BreakTies = func(candidates []ExpressionCandidate) []ExpressionCandidate {
+        var BreakTies = func(candidates []ListedExpression) []ListedExpression {
           if not (candidates | filter(each => each.details.tie.text)) {
             return candidates
           }
           starts := candidates | map(each => sprintf("%v %v", each.details.tie.group, each.details.tie.start))
           roots := findRoots(starts)
-          sorted := append([]ExpressionCandidate{}, candidates...)
+          sorted := append([]ListedExpression{}, candidates...)
           for _, positions := range seq(len(starts)) | group_by(position => roots[starts[position]]) {
             if len(positions) > 1 {
               for i, from := range sortTied(candidates, positions) {

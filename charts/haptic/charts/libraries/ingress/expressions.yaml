@@ -3,15 +3,17 @@
 templateSnippets:
   util-expression-records:
     template: |
+      {%- import "util-expression-start-records" for ExpressionStart -%}
       {%%
         // What expression-ties.yaml compares. Only expressions of one `group` can tie. `text` is the route's tieBreak,
         // `start` the literal start of its expression in lower case, and `ingress` the name of its Ingress.
         type ExpressionTie record { group, text, start, ingress string; guards []string }
 
-        // `prefix` is the key in path-prefix.map that the expression starts with. `literal` comes from DescribeStart.
-        type Expression record { namespace, age, prefix, path string; tie ExpressionTie; literal any }
+        // `prefix` is the key in path-prefix.map that the expression starts with.
+        type Expression record { namespace, age, prefix, path string; tie ExpressionTie; literal ExpressionStart }
 
-        type ExpressionCandidate record { id, age string; details Expression }
+        // A member of a candidate list.
+        type ListedExpression record { id, age string; details Expression }
       %%}
 
   util-publish-expression:
@@ -86,7 +88,7 @@ templateSnippets:
           }
           expression.literal = DescribeStart(hostKey, pattern, length, conditions)
           if route.HostPattern {
-            expression.literal["keys"] = []string{}
+            expression.literal.keys = []string{}
           }
           PublishCandidate(Candidate{
             Key: hostKey + "~",
@@ -120,7 +122,7 @@ templateSnippets:
 
   util-ingress-lists:
     template: |
-      {%- import "util-expression-records" for Expression, ExpressionCandidate -%}
+      {%- import "util-expression-records" for Expression, ListedExpression -%}
       {%- import "util-expression-ties" for BreakTies -%}
       {%- import "util-names" for AgeRank -%}
       {%- import "util-native-match" for ListStarts -%}
@@ -142,7 +144,7 @@ templateSnippets:
 
         // Returns a list such as "ID+,ID|ID+", with one group for each namespace, oldest first.
         // "+" marks an expression that wins a tie with a prefix.
-        var encodeList = func(candidates []ExpressionCandidate) string {
+        var encodeList = func(candidates []ListedExpression) string {
           candidates = BreakTies(candidates)
           ListStarts(candidates)
           idsByNamespace := map[string]string{}

@@ -39,6 +39,7 @@ templateSnippets:
   # Inherits: claim, obstacle
   claim-obstacle-500-passthrough:
     template: |
+      {%- import "util-claim-losses" for Obstacle -%}
       {%- import "util-host-tls" for TLSChoice -%}
       {%- import "util-host-tls-cells" for SelectHostTLS -%}
       {%- import "util-route-claim" for ClaimKey, RequestClaim -%}
@@ -60,7 +61,7 @@ templateSnippets:
         if obstacle.isHidden or rival == "" or rival == claim.namespace {
           return
         }
-        obstacle["isTLSOnly"], obstacle["by"], obstacle["event"] = true, rival, cause
+        obstacle.isTLSOnly, obstacle.by, obstacle.event = true, rival, cause
 
         // The owner of the passthrough gets an Event too.
         hasConsent := claim.consents contains "*" or claim.consents contains owner.namespace

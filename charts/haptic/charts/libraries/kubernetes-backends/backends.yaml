@@ -37,7 +37,8 @@ templateSnippets:
       {%- import "util-own-ports" for MayBePrivatePort -%}
       {%- import "util-publish-hop-values" for PublishHopValues -%}
       {%- import "util-route-records" for BackendSpec -%}
-      {%- import "util-server-records" for BackendRequest, BackendServer -%}
+      {%- import "util-backend-server-record" for BackendServer -%}
+      {%- import "util-server-records" for BackendRequest -%}
       {%- import "util-servers-by-slice" for ServersBySlice -%}
       {%- import "util-services" for ResolveService, ServicePort -%}
       {%%

@@ -24,7 +24,7 @@ templateSnippets:
       {%- import "util-backend-servers" for ResolveDirectly -%}
       {%- import "util-dns" for CompanionServer, Resolve -%}
       {%- import "util-names" for IsIP -%}
-      {%- import "util-server-records" for BackendServer -%}
+      {%- import "util-backend-server-record" for BackendServer -%}
       {%%
         const MaxAddresses = 8
 
@@ -64,7 +64,7 @@ templateSnippets:
       {%- import "util-dns" for AwaitAddress, CompanionBackend, NoAddress -%}
       {%- import "util-dns-servers" for AddressServers, Companions -%}
       {%- import "util-route-records" for BackendSpec -%}
-      {%- import "util-server-records" for BackendServer -%}
+      {%- import "util-backend-server-record" for BackendServer -%}
       {%%
         // Like Backend, for the result of BackendServers if all servers have DNS names, or may be the pod itself.
         var DNSBackend = func(name string, servers []BackendServer, options BackendSpec) string {

@@ -2,11 +2,9 @@
 templateSnippets:
   util-server-records:
     template: |
+      {%- import "util-backend-server-record" for BackendServer -%}
       {%- import "util-route-records" for BackendSpec -%}
       {%%
-        // One server line. `extra` has its keywords, and `port` is a number or its text.
-        type BackendServer record { name, address, extra string; port any; weight int; disabled bool }
-
         // The servers of one EndpointSlice, with their names and their lines.
         type SliceServers record { servers []BackendServer; names []string; text string; hasReady bool }
 
@@ -22,7 +20,7 @@ templateSnippets:
       {%- import "util-names" for IsIP -%}
       {%- import "util-backend-servers-arguments" for ReadServerArguments -%}
       {%- import "util-route-records" for BackendSpec -%}
-      {%- import "util-server-records" for BackendServer -%}
+      {%- import "util-backend-server-record" for BackendServer -%}
       {%- import "util-services" for ServicePort -%}
       {%%
         // The keywords of a server whose address is a DNS name.

@@ -26,7 +26,8 @@ templateSnippets:
       {%- import "util-backend-servers" for ServerFlags -%}
       {%- import "util-endpoints" for PortOf -%}
       {%- import "util-route-records" for BackendSpec -%}
-      {%- import "util-server-records" for BackendServer, SliceServers -%}
+      {%- import "util-backend-server-record" for BackendServer -%}
+      {%- import "util-server-records" for SliceServers -%}
       {%- import "util-services" for ServicePort -%}
       {%%
         var isLarge = func(slices []resources.endpointSlices.T) bool {
