@@ -2,7 +2,8 @@
 _public:
   exports:
     util-certificates:
-      Certificate: "`Info` comes from `certificate_info`. `Reason` and `Message` are empty if the Secret can be used"
+      Certificate: "`Secret` is the object, and `Info` the result of `certificate_info`. `Reason` and `Message` are
+        empty if the Secret can be used"
       LoadCertificate: Reads a TLS Secret
     util-serve-certificate:
       ServeCertificate: Adds a certificate to a list, usually `certificates.list`. It needs the effect `registerFile`,
