@@ -54,7 +54,7 @@ export const stepsOfFlags = (flags: string): Step[] => (flags.includes(HTTPS_RED
 
 /**
  * The name prefix of a relay: a backend that forwards to another through an internal frontend. A deadline's relay
- * (gateway/haproxy/deadlines.yaml) has the next backend in its name. Any other (frontends.yaml) has a frontend of its
+ * (gateway/haproxy/deadlines.yaml) has the next backend in its name. Any other (relays.yaml) has a frontend of its
  * own.
  */
 export const RELAY_PREFIX = "gateway-relay-";
