@@ -26,8 +26,9 @@ templateSnippets:
         }
       %%}
 
-  # Behind an internal hop, only the inner end knows the pod. It reports "ADDRESS|PORT|STATUS|TERMINATION_STATE" in a
-  # response header, which each outer end keeps in txn.pod_report.
+  # Some features send a request through the same HAProxy a second time, which is called a hop. Only that second pass
+  # knows the pod. It reports "ADDRESS|PORT|STATUS|TERMINATION_STATE" in a response header, which the first pass keeps
+  # in txn.pod_report.
   util-tracing:
     template: |
       {%%

@@ -47,6 +47,7 @@ templateSnippets:
         }
       -%%}
 
+  # Tells the controller which part of an entry names a backend, so that it can update these maps before a reload.
   features-010-zone-map-fields:
     template: |
       {%%
