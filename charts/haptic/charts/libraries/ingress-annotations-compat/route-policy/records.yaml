@@ -2,7 +2,6 @@
 templateSnippets:
   util-route-policy-records:
     template: |
-      {%- import "util-gateway-records" for Fault -%}
       {%- import "util-object-records" for ObjectMeta -%}
       {%- import "util-waf-records" for WAFChoice -%}
       {%%
@@ -26,8 +25,8 @@ templateSnippets:
           document PolicyDocument
           waf WAFChoice
           // `problem` is why its routes return 503. The other two are about a Secret or ConfigMap, which is unusable
-          // or does not exist yet.
-          problem, unresolved, missing Fault
+          // or does not exist yet. Each is a Fault of the gateway library, which may be off while Ingresses import this.
+          problem, unresolved, missing any
           // `isWaiting`: a missing object is the only problem. `lacksAddresses`: its address lists are unknown.
           isWaiting, lacksAddresses bool
         }
