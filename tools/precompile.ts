@@ -9,7 +9,7 @@ import {
   toTemplateSources,
   withBundledLibraries,
 } from "../src/engine/config/index.ts";
-import { withoutComments } from "../src/engine/config/bundled.ts";
+import { toInstalledSpec } from "../src/engine/config/bundled.ts";
 import { compileConfiguration } from "../src/engine/render/index.ts";
 import { CompileCache } from "../src/engine/templating/index.ts";
 import { UnitFile } from "../src/engine/templating/cache/unit-file.ts";
@@ -17,7 +17,7 @@ import { UnitFile } from "../src/engine/templating/cache/unit-file.ts";
 /** Other sets of libraries compile the units that differ at their first start. */
 const LIBRARY_SETS = [[], ["nginx-ingress"]];
 /** Commands compile a library as it is written, and a controller as the chart installs it. */
-const FORMS = [(spec: JsonMap): JsonMap => spec, withoutComments];
+const FORMS = [(spec: JsonMap): JsonMap => spec, toInstalledSpec];
 const GATEWAY_GROUP = "gateway.networking.k8s.io";
 
 const string = { type: "string" };

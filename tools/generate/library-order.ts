@@ -5,7 +5,7 @@
 import { globSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { packagePath } from "../../src/common/package-path.ts";
-import { readCatalog, withoutComments } from "../../src/engine/config/bundled.ts";
+import { readCatalog, toInstalledSpec } from "../../src/engine/config/bundled.ts";
 import { LIBRARIES_FOLDER, loadLibrary } from "../../src/engine/config/library-files.ts";
 import { parseYaml } from "../../src/engine/manifest/index.ts";
 
@@ -23,7 +23,7 @@ type WithSnippets = { readonly templateSnippets?: Readonly<Record<string, unknow
 
 function readFiles(library: string): LibraryFile[] {
   const folder = packagePath(`${LIBRARIES_FOLDER}/${library}`);
-  const { templateSnippets = {} }: WithSnippets = withoutComments(loadLibrary(library).spec);
+  const { templateSnippets = {} }: WithSnippets = toInstalledSpec(loadLibrary(library).spec);
   return globSync("**/*.{lua,yaml}", { cwd: folder })
     .sort()
     .map((path) => {

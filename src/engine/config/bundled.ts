@@ -123,6 +123,10 @@ function selectLibraries(names: readonly string[], libraries: readonly ManifestE
 const withoutTemplateComments = (template: string): string =>
   template.replace(/^ *\/\/ .*$/gm, "").replace(/^( *)\{# [^#\n]* #\}$/gm, "$1{##}");
 
+/** Only in code blocks, because other text is printed as it is. */
+const withoutIndentation = (template: string): string =>
+  template.replace(/\{%%[^]*?%%\}/g, (block) => block.replace(/\n +/g, "\n"));
+
 type Catalog = Record<string, { doc?: string; defaultDoc?: string }>;
 
 type DescribedContext = {
@@ -150,11 +154,12 @@ function removeDescriptions(context: DescribedContext): void {
   }
 }
 
-/** A library's spec as the chart installs it, without the text of its snippets' comments and its settings' descriptions. */
-export function withoutComments(spec: JsonMap): JsonMap {
+/** A library's spec as the chart installs it, without comments, the indentation of code and its settings' descriptions. */
+export function toInstalledSpec(spec: JsonMap): JsonMap {
   const installed = structuredClone(spec) as DescribedSpec;
   for (const snippet of Object.values(installed.templateSnippets ?? {})) {
-    if (snippet.template !== undefined) snippet.template = withoutTemplateComments(snippet.template);
+    if (snippet.template !== undefined)
+      snippet.template = withoutIndentation(withoutTemplateComments(snippet.template));
   }
   removeDescriptions(installed.templatingSettings?.extraContext ?? {});
   return installed;
@@ -164,5 +169,5 @@ export function withoutComments(spec: JsonMap): JsonMap {
 export function findBundledSpec(name: string, checksum: string): JsonMap | undefined {
   if (!readCatalog().some((entry) => entry.name === name)) return undefined;
   const { folder, spec } = loadLibrary(name);
-  return checksumOf(folder) === checksum ? withoutComments(spec) : undefined;
+  return checksumOf(folder) === checksum ? toInstalledSpec(spec) : undefined;
 }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { test as base } from "uvu";
-import { withoutComments } from "../../../src/engine/config/bundled.ts";
+import { toInstalledSpec } from "../../../src/engine/config/bundled.ts";
 import { withBundledLibraries } from "../../../src/engine/config/bundled.ts";
 import { mergeAll } from "../../../src/engine/config/index.ts";
 import { missingPrograms } from "../../parts/index.ts";
@@ -21,7 +21,7 @@ test("the chart renders the same template libraries and watchedResources as the 
   for (const [index, { object }] of expected.libraries.entries()) {
     const { name, revision } = spec.libraryRefs[index];
     const installed = libraries.find(({ metadata }) => metadata.name === name).spec;
-    assert.deepEqual(installed, { ...withoutComments(object.spec), revision });
+    assert.deepEqual(installed, { ...toInstalledSpec(object.spec), revision });
   }
   const watched = expected.config.spec.watchedResources;
   const loadBalancerPods = { ...watched.loadBalancerPods, namespaces: ["edge"] };

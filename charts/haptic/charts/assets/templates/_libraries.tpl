@@ -51,10 +51,7 @@
     {{- with $fragment.Error }}{{ fail (printf "%s: %s" $path .) }}{{ end -}}
     {{- range keys $fragment }}{{ if hasPrefix "_" . }}{{ $_ := unset $fragment . }}{{ end }}{{ end -}}
     {{- range $fragment.templateSnippets -}}
-      {{- if .template -}}
-        {{- $text := regexReplaceAll "(?m)^ *// .*$" .template "" -}}
-        {{- $_ := set . "template" (regexReplaceAll "(?m)^( *)\\{# [^#\\n]* #\\}$" $text "${1}{##}") -}}
-      {{- end -}}
+      {{- if .template }}{{ $_ := set . "template" (include "haptic.compactTemplate" .template) }}{{ end -}}
     {{- end -}}
     {{- if $fragment.requires -}}
       {{- range $entry := concat (values (default dict $fragment.templateSnippets)) (values (default dict $fragment.validationTests)) -}}
@@ -91,6 +88,17 @@
 {{- $_ := set $state "libraries" (append $state.libraries $library.name) -}}
 {{- $_ := set $state "rules" (concat $state.rules (default list $library.rbac)) -}}
 {{- include "haptic.addObject" (list $root "HAProxyTemplateLibrary" $name $spec) -}}
+{{- end -}}
+
+{{/* A template without the text of its comments and the indentation of its code blocks. */}}
+{{- define "haptic.compactTemplate" -}}
+{{- $text := regexReplaceAll "(?m)^ *// .*$" . "" -}}
+{{- $parts := regexReplaceAll "(?m)^( *)\\{# [^#\\n]* #\\}$" $text "${1}{##}" | splitList "{%%" -}}
+{{- first $parts -}}
+{{- range rest $parts -}}
+  {{- $block := splitn "%%}" 2 . -}}
+  {{- print "{%%" (regexReplaceAll "\n +" $block._0 "\n") "%%}" $block._1 -}}
+{{- end -}}
 {{- end -}}
 
 {{/* Removes the texts of a library's extraContext that only the manual and the commands show. Those read the libraries' files. */}}

@@ -27,7 +27,7 @@ compress, so the size is estimated. test/cluster/chart/size.test.ts compares the
 {{- if include "haptic.storesCopies" . }}{{ $objects = concat $objects (include "haptic.preflightObjects" . | fromJsonArray) }}{{ end -}}
 {{- range $objects -}}
   {{- if eq .kind "HAProxyTemplateLibrary" -}}
-    {{- $size = addf $size (mulf (len (toRawJson .)) 0.322) -}}
+    {{- $size = addf $size (mulf (len (toRawJson .)) 0.327) -}}
   {{- else -}}
     {{- $size = addf $size (include "haptic.storedSize" .) -}}
   {{- end -}}
