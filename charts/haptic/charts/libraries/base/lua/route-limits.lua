@@ -1,4 +1,5 @@
--- Limits on concurrent requests and on request rates. route/limits.yaml declares the tables.
+-- Limits on concurrent requests and on request rates. route/concurrency-limits.yaml and route/limit-tables.yaml declare
+-- the tables.
 
 local R = Routes
 local CONCURRENCY_COUNTERS = { 3, 5, 6, 7 }

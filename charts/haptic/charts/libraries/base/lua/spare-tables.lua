@@ -1,4 +1,4 @@
--- Leases sets of spare rate limit tables to namespaces whose own tables are not loaded. See route/limits.yaml.
+-- Leases sets of spare rate limit tables to namespaces whose own tables are not loaded. See route/limit-tables.yaml.
 -- A file passes the leases to the next worker, which still reads the counts that are in those tables.
 
 local STATE_FILE, DATA_MAP = ...
