@@ -58,7 +58,7 @@ const SCREENSHOTS: Task = {
   ],
 };
 
-/** Any edit of a library can change all of this order, and an outdated one only makes the Helm release larger. */
+/** Any edit of a library can change all of this order, so the check `libraries` only requires each file to be in it. */
 const LIBRARY_ORDER: Task = {
   name: "order",
   summary: "the order of the libraries' files that keeps the Helm release small; only when named",
@@ -70,8 +70,7 @@ export const NAMED_GENERATORS: readonly Task[] = [SCREENSHOTS, LIBRARY_ORDER];
 
 /** The static checks, slowest first. */
 export const CHECKS: readonly Task[] = [
-  // Tests have no type annotations, so TypeScript infers `never` for the items of each array that starts empty.
-  { name: "lint", summary: "oxlint", commands: ["oxlint --type-aware --deny-warnings -A typescript/no-unsafe-never"] },
+  { name: "lint", summary: "oxlint", commands: ["oxlint --type-aware --deny-warnings"] },
   { name: "layers", summary: "imports go down and form no cycle", commands: ["node tools/lint/layers.mjs"] },
   {
     name: "deadcode",
@@ -95,7 +94,7 @@ export const CHECKS: readonly Task[] = [
   { name: "format", summary: "oxfmt", commands: ["oxfmt --check"] },
   {
     name: "libraries",
-    summary: "line width, unknown names, hooks and Lua",
+    summary: "line width, unknown names, hooks, file order, Lua and the commands' templates",
     commands: ["node tools/lint/libraries.ts"],
   },
   {
