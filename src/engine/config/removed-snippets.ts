@@ -36,9 +36,11 @@ export function readRemovals(settings: JsonMap | undefined): Removal[] {
 export const findRemoval = (removals: readonly Removal[], snippet: string): Removal | undefined =>
   removals.find(({ name }) => name === snippet) ?? removals.find(({ matches }) => matches(snippet));
 
-function describe({ name, successor }: Removal): string {
+const MANUAL = "docs/reference/libraries.md#former-snippet-names";
+
+function describe({ name, successor }: Removal, fix: string): string {
   const subject = isPattern(name) ? "pattern" : "snippet";
-  return `the libraries no longer have the ${subject} ${name}, whose successor is ${successor}`;
+  return `the libraries no longer have the ${subject} ${name}, whose successor is ${successor}; ${fix} (${MANUAL})`;
 }
 
 export function checkRemovedSnippets(assembled: Assembled): ConfigProblem[] {
@@ -58,18 +60,25 @@ export function checkRemovedSnippets(assembled: Assembled): ConfigProblem[] {
   }
 
   function rejectSnippet({ name, origin }: ConfigTemplate, removal: Removal): ConfigProblem {
-    const message = `${describe(removal)}; move your change there and delete this snippet, or rename it if it is unrelated`;
+    const target = isPattern(removal.successor) ? "a snippet for that pattern" : "a copy of that";
+    const message = describe(
+      removal,
+      `move your change to ${target} and delete this snippet, or rename it if it is unrelated`,
+    );
     return { kind: "structure", object: origin.object, field: fieldPath("spec", "templateSnippets", name), message };
   }
 
   return own.flatMap(({ source, references }) => {
     const replaced = isOwnSnippet(source.name) ? findViolated(source.name) : undefined;
     if (replaced !== undefined) return rejectSnippet(source, replaced);
-    const fix = source.origin.overrode === undefined ? "use that instead" : "apply your change to a new copy";
+    const fix =
+      source.origin.overrode === undefined
+        ? "use that in the way that the libraries do"
+        : `apply your change to a new copy of ${source.name}`;
     return references.flatMap(({ snippet, offset }): ConfigProblem | [] => {
       const removal = findViolated(snippet);
       if (removal === undefined) return [];
-      return { ...warningAt(source, offset, `${describe(removal)}; ${fix}`), kind: "structure" };
+      return { ...warningAt(source, offset, describe(removal, fix)), kind: "structure" };
     });
   });
 }
