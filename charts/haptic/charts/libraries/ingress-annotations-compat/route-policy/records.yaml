@@ -25,7 +25,7 @@ templateSnippets:
           document PolicyDocument
           waf WAFChoice
           // `problem` is why its routes return 503. The other two are about a Secret or ConfigMap, which is unusable
-          // or does not exist yet. Each is a Fault of the gateway library, which may be off while Ingresses import this.
+          // or does not exist yet. Each is a Fault of the gateway library, which may be off for Ingresses.
           problem, unresolved, missing any
           // `isWaiting`: a missing object is the only problem. `lacksAddresses`: its address lists are unknown.
           isWaiting, lacksAddresses bool
