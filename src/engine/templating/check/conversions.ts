@@ -77,8 +77,11 @@ export abstract class Conversions extends UnitContext {
     return { code: ["$.typed(", code, `, ${literal(typeKey(type))})`], type };
   }
 
-  /** Converts a value to the type `to`. `what` names the context in the error "cannot use … as type … in WHAT". */
-  protected convert(given: Value, to: Type, at: number, what: string): Code {
+  /**
+   * Converts a value to the type `to`. `what` names the context in the error "cannot use … as type … in WHAT", and
+   * `field` the record's field in an error at run time.
+   */
+  protected convert(given: Value, to: Type, at: number, what: string, field?: string): Code {
     const value = to.kind === "any" || to.kind === "slice" ? this.listed(given, at) : given;
     const { type, nullable, constant } = value;
     if (type.kind === "void") this.fail(at, "expression has no value");
@@ -98,7 +101,7 @@ export abstract class Conversions extends UnitContext {
     }
     if (isInteger(to) && constant !== undefined) return constantCode(this.fitConstant(constant, to, at));
     if (isFloat(to) && isNumericConstant(constant)) return constantCode(this.fitFloat(constant, to, at));
-    if (assignability === "check") return this.checked(coerced(value, to).code, to, at);
+    if (assignability === "check") return this.checked(coerced(value, to).code, to, at, field);
     return copyIfShared(value);
   }
 
@@ -134,14 +137,15 @@ export abstract class Conversions extends UnitContext {
   }
 
   /** Emits a run-time check that an `any` holds the type `to`. Nil becomes the zero value. */
-  protected checked(code: Code, to: Type, at: number): Code {
+  protected checked(code: Code, to: Type, at: number, field?: string): Code {
     const site = this.site(at);
-    if (isString(to)) return [site, "$.asString(", code, ")"];
-    if (isInteger(to)) return [site, "$.asInt(", code, ")"];
-    if (isFloat(to)) return [site, "$.asFloat(", code, ")"];
-    if (isBool(to)) return [site, "$.asBool(", code, ")"];
-    if (to.kind === "slice") return [site, "$.asSlice(", code, ")"];
-    if (to.kind === "map" || to.kind === "object") return [site, "$.asMap(", code, ")"];
+    const end = field === undefined ? ")" : `, ${literal(field)})`;
+    if (isString(to)) return [site, "$.asString(", code, end];
+    if (isInteger(to)) return [site, "$.asInt(", code, end];
+    if (isFloat(to)) return [site, "$.asFloat(", code, end];
+    if (isBool(to)) return [site, "$.asBool(", code, end];
+    if (to.kind === "slice") return [site, "$.asSlice(", code, end];
+    if (to.kind === "map" || to.kind === "object") return [site, "$.asMap(", code, end];
     if (to.kind === "func") return [site, "$.asFunc(", code, ")"];
     if (isValueType(to)) return [site, "$.copy($.assert(", code, `, ${literal(typeKey(to))}))`];
     if (to.kind === "pointer") return [site, "$.asPointer(", code, `, ${literal(typeKey(to))})`];

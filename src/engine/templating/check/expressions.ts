@@ -341,7 +341,7 @@ export abstract class Expressions extends Composites {
     const type = this.field(record, name, at);
     const untyped = this.member(object, name, ANY, at, true);
     if (type.kind === "any") return untyped;
-    const value = { code: this.convert(untyped, type, at, "field"), type, stored: untyped.code };
+    const value = { code: this.convert(untyped, type, at, "field", name), type, stored: untyped.code };
     return type.kind === "basic" ? { ...value, nullable: this.fieldValue(untyped, type, at) } : value;
   }
 

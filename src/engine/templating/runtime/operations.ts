@@ -147,8 +147,10 @@ export abstract class Operations extends Inspection {
 
   // --- types -------------------------------------------------------------------------------------------------------
 
-  #wrong(v: unknown, wanted: string, hint: string): never {
-    throw new TemplateFault(`cannot use a value of type ${text.kindOf(v)} as ${wanted}`, hint);
+  #wrong(v: unknown, wanted: string, hint: string, field?: string): never {
+    const problem = `cannot use a value of type ${text.kindOf(v)} as ${wanted}`;
+    if (field === undefined) throw new TemplateFault(problem, hint);
+    throw new TemplateFault(`${problem} in the field "${field}"`, "correct the field's value");
   }
 
   coerce(v: unknown, kind: ScalarKind): unknown {
@@ -182,41 +184,41 @@ export abstract class Operations extends Inspection {
     throw new TemplateFault("nil pointer dereference: the field is absent", "check field != nil first, or omit the *");
   }
 
-  asString(v: unknown): string {
+  asString(v: unknown, field?: string): string {
     if (typeof v === "string") return v;
     if (v === null) return "";
-    return this.#wrong(v, "string", "convert with tostring()");
+    return this.#wrong(v, "string", "convert with tostring()", field);
   }
 
-  asInt(v: unknown): numbers.Integer {
+  asInt(v: unknown, field?: string): numbers.Integer {
     if (typeof v === "number" && Number.isSafeInteger(v)) return v;
     if (v === null) return 0;
     if (typeof v === "bigint") return v;
     if (numberIn(v) !== undefined) return numbers.toInteger(v, "int");
-    return this.#wrong(v, "int", "convert with toint()");
+    return this.#wrong(v, "int", "convert with toint()", field);
   }
 
-  asFloat(v: unknown): number {
+  asFloat(v: unknown, field?: string): number {
     if (typeof v === "number") return v;
     if (v === null) return 0;
     const number = numberIn(v);
-    return number === undefined ? this.#wrong(v, "float64", "convert with tofloat()") : Number(number);
+    return number === undefined ? this.#wrong(v, "float64", "convert with tofloat()", field) : Number(number);
   }
 
-  asBool(v: unknown): boolean {
+  asBool(v: unknown, field?: string): boolean {
     if (typeof v === "boolean") return v;
     if (v === null) return false;
-    return this.#wrong(v, "bool", "use a comparison, such as x != nil");
+    return this.#wrong(v, "bool", "use a comparison, such as x != nil", field);
   }
 
-  asSlice(v: unknown): unknown {
+  asSlice(v: unknown, field?: string): unknown {
     if (v === null || Array.isArray(v)) return v?.length === 0 && isTypedNil(v) ? null : v;
-    return this.#wrong(v, "a slice", "convert with toSlice()");
+    return this.#wrong(v, "a slice", "convert with toSlice()", field);
   }
 
-  asMap(v: unknown): unknown {
+  asMap(v: unknown, field?: string): unknown {
     if (v === null || isMap(v)) return isTypedNil(v) ? null : v;
-    return this.#wrong(v, "a map", "check with a type assertion: m, ok := x.(map[string]any)");
+    return this.#wrong(v, "a map", "check with a type assertion: m, ok := x.(map[string]any)", field);
   }
 
   asFunc(v: unknown): unknown {

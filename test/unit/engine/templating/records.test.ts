@@ -84,7 +84,7 @@ test("a record is the map that it was made from, with its undeclared keys", () =
 
 test("a field that untyped code wrote is converted, or fails where it is read", () => {
   assert.equal(typed('{{ Read(odd).name + "" }} {{ Read(odd).port + 1 }}'), "5 82");
-  assert.throws(() => typed("{{ len(Read(odd).hosts) }}"), /cannot use a value of type string as a slice/);
+  assert.throws(() => typed("{{ len(Read(odd).hosts) }}"), /type string as a slice in the field "hosts"/);
 });
 
 test("a template that does not import a record sees an any", () => {

@@ -46,12 +46,13 @@ templateSnippets:
           return ""
         }
 
+        // A record does not check the items of a list, and a nested one would silently match no request.
         var corsStep = func(cors CORSFilter) string {
           return CORSStep(CORS{
-            Origins: cors.allowOrigins,
-            Methods: cors.allowMethods,
-            Headers: cors.allowHeaders,
-            ExposedHeaders: cors.exposeHeaders,
+            Origins: toStringSlice(cors.allowOrigins),
+            Methods: toStringSlice(cors.allowMethods),
+            Headers: toStringSlice(cors.allowHeaders),
+            ExposedHeaders: toStringSlice(cors.exposeHeaders),
             Credentials: cors.allowCredentials,
             MaxAge: toint(fallback(cors.maxAge, 5)),
           })
