@@ -10,14 +10,15 @@ templateSnippets:
         const maxMatchers = 1000
         for route in toSlice(extraContext.migration.ingressRoutes) {
           rules := []any{}
-          for rule in toSlice(route.spec.routes) {
-            matches, _, problem := ReadMatches(tostring(rule.match), false, maxMatchers)
+          for rule in toSlice(dig(route, "spec", "routes")) {
+            text := sprint(dig(rule, "match"))
+            matches, _, problem := ReadMatches(text, false, maxMatchers)
             // The old proxy may read the syntax of Traefik 2 in any object.
             if problem != "" {
-              matches, _, problem = ReadMatches(tostring(rule.match), true, maxMatchers)
+              matches, _, problem = ReadMatches(text, true, maxMatchers)
             }
             if problem != "" {
-              rules = append(rules, map[string]any{"hosts": GuessHosts(tostring(rule.match)), "paths": []string{}})
+              rules = append(rules, map[string]any{"hosts": GuessHosts(text), "paths": []string{}})
             }
             for match in matches {
               rules = append(rules, map[string]any{"hosts": []string{match.Host}, "paths": []string{match.Path}})

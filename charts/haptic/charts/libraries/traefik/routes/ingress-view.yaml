@@ -13,9 +13,15 @@ templateSnippets:
       {%%
         // Whether the object has our class, and has no twin in the current API group.
         var IsSelected = func(object TraefikRoute) bool {
-          meta := object.metadata
-          class := tostring(fallback(object.spec.ingressClassName, meta.annotations["kubernetes.io/ingress.class"]))
-          wanted := tostring(extraContext.traefik.ingressClass)
+          meta, wanted := object.metadata, tostring(extraContext.traefik.ingressClass)
+          written := fallback(dig(object, "spec", "ingressClassName"), meta.annotations["kubernetes.io/ingress.class"])
+          // A list or map may mean our class. types.yaml closes such an object.
+          class := wanted
+          switch written.(type) {
+          case []any, map[string]any:
+          default:
+            class = tostring(written)
+          }
           if class != wanted and not (wanted == "" and class == "traefik") {
             return false
           } else if hasPrefix(object.apiVersion, "traefik.io/") {

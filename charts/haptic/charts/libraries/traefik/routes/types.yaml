@@ -2,6 +2,7 @@
 #
 # Files, and CRDs without a schema, can hold any type. Reading such a field as empty would drop a guard, and failing on
 # it would leave the route's requests to a wider rule. So it is replaced by a value with which the route can be closed.
+# A wrong value that says which requests are meant is searched as text for its hosts or entry points.
 templateSnippets:
   util-traefik-types:
     template: |
@@ -9,8 +10,9 @@ templateSnippets:
       {%- import "util-traefik-fields" -%}
       {%- import "util-traefik-records" -%}
       {%%
-        const aList, objectList, anObject, aNumber = "a list", "a list of objects", "an object", "a number"
+        const objectList, anObject, aNumber = "a list of objects", "an object", "a number"
         const aText, textList, aBoolean = "a text", "a list of texts", "true or false"
+        const aScalar, entryPointList = "a text or a number", "a list of names"
 
         var isObject = func(value any) bool {
           _, found := value.(map[string]any)
@@ -22,6 +24,19 @@ templateSnippets:
           return found
         }
 
+        var isScalar = func(value any) bool {
+          _, isList := value.([]any)
+          return not isList and not isObject(value)
+        }
+
+        var entryPointsIn = func(value any) []any {
+          names := regexp(`[-.\w]+`).FindAll(sprint(value), -1) | filter(word => extraContext.traefik.entryPoints[word])
+          if not names and isScalar(value) {
+            return []any{value}
+          }
+          return toSlice(names)
+        }
+
         // Returns whether the value has the type, and the replacement for one that does not.
         var checkType = func(value any, expected string) (bool, any) {
           switch expected {
@@ -31,6 +46,8 @@ templateSnippets:
             return isInt or isFloat, nil
           case aText:
             return isText(value), nil
+          case aScalar:
+            return isScalar(value), nil
           case aBoolean:
             _, isBool := value.(bool)
             return isBool, nil
@@ -44,10 +61,16 @@ templateSnippets:
           if not isList {
             items = []any{value}
           }
-          // A callback would exceed the work budget for a long list of rules.
+          if expected == entryPointList {
+            if isList and not (items | reject(isScalar)) {
+              return true, nil
+            }
+            return false, items | flat_map(entryPointsIn)
+          }
+          // A callback would exceed the work budget for a long list.
           kept := []any{}
           for each in items {
-            if expected == objectList and isObject(each) or expected == textList and isText(each) or expected == aList {
+            if expected == objectList and isObject(each) or expected == textList and isText(each) {
               kept = append(kept, each)
             }
           }
@@ -69,25 +92,73 @@ templateSnippets:
           return value, isValid
         }
 
+        // Returns spec.routes as objects whose `match` is a text, and whether it was a list of objects. The text of a
+        // list or map does not parse, so its hosts are closed.
+        var checkRules = func(object KubeObject, routes any) ([]any, bool) {
+          items, isValid := routes.([]any)
+          if isNil(routes) {
+            return nil, true
+          } else if not isValid and dig(routes, "match") {
+            items = []any{routes}
+          } else if not isValid {
+            items = []any{sprint(routes)}
+          }
+          // An oversized object has so many rules that a function call for each would exceed the work budget.
+          rules := []any{}
+          for rule in items {
+            if _, isMap := rule.(map[string]any); not isMap {
+              isValid = false
+              if rule {
+                rules = append(rules, map[string]any{"match": sprint(rule)})
+              }
+            } else if _, hasText := rule.match.(string); hasText or isNil(rule.match) {
+              rules = append(rules, rule)
+            } else {
+              rules = append(rules, merge(rule, map[string]any{"match": sprint(rule.match)}))
+            }
+          }
+          if not isValid {
+            ReportClosed(object, "InvalidRule", "spec.routes must be " + objectList + ". Correct it")
+          }
+          return rules, isValid
+        }
+
         // Returns a readable form of an IngressRoute or IngressRouteTCP, and false if it must be closed.
         var CheckSpecTypes = func(object TraefikRoute) (TraefikRoute, bool) {
-          types := map[string]string{"entryPoints": aList, "routes": objectList, "tls": anObject}
+          if written := dig(object, "spec"); not isNil(written) and not isObject(written) {
+            ReportClosed(object, "InvalidRule", "spec must be " + anObject + ". Correct it")
+            spec := RouteSpec{routes: {{match: sprint(written)}}}
+            if object.kind == "IngressRouteTCP" {
+              spec.tls = RouteTLS{}
+            }
+            return merge(object, map[string]any{"spec": spec}), false
+          }
+          types := map[string]string{"entryPoints": entryPointList, "ingressClassName": aScalar, "tls": anObject}
           spec, isSpecValid := checkTypes(object, "spec", object.spec, types)
+          rules, areRulesValid := checkRules(object, spec.routes)
           types = map[string]string{"options": anObject, "passthrough": aBoolean, "secretName": aText}
           tls, isTLSValid := checkTypes(object, "spec.tls", spec.tls, types)
           types = map[string]string{"name": aText, "namespace": aText}
           if options, isValid := checkTypes(object, "spec.tls.options", tls.options, types); not isValid {
-            tls = merge(tls, map[string]any{"options": options})
-          } else if isSpecValid and isTLSValid {
-            return object, true
+            tls, isTLSValid = merge(tls, map[string]any{"options": options}), false
           }
-          return merge(object, map[string]any{"spec": merge(spec, map[string]any{"tls": tls})}), false
+          spec = merge(spec, map[string]any{"routes": rules, "tls": tls})
+          return merge(object, map[string]any{"spec": spec}), isSpecValid and areRulesValid and isTLSValid
         }
 
         // The same for one of its rules.
-        var CheckRuleTypes = func(object KubeObject, field string, rule RuleSpec) (RuleSpec, bool) {
+        var CheckRuleTypes = func(object KubeObject, field string, written RuleSpec) (RuleSpec, bool) {
           types := map[string]string{"middlewares": objectList, "priority": aNumber, "services": objectList}
-          return checkTypes(object, field, rule, types)
+          rule, isValid := checkTypes(object, field, written, types)
+          types = map[string]string{"name": aScalar, "namespace": aScalar}
+          for list in []string{"middlewares", "services"} {
+            for i, reference := range toSlice(rule[list]) {
+              if _, isNamed := checkTypes(object, field + "." + list + "[" + i + "]", reference, types); not isNamed {
+                rule, isValid = merge(rule, map[string]any{list: nil}), false
+              }
+            }
+          }
+          return rule, isValid
         }
 
         // By dotted path. "reference" is an entry of `services` or `middlewares`.
@@ -97,7 +168,8 @@ templateSnippets:
             "nativeLB": aBoolean, "passHostHeader": aBoolean, "weight": aNumber, "proxyProtocol": anObject,
             "sticky": anObject, "sticky.cookie": anObject, "sticky.cookie.name": aText, "sticky.cookie.path": aText,
             "sticky.cookie.domain": aText, "sticky.cookie.sameSite": aText, "sticky.cookie.secure": aBoolean,
-            "sticky.cookie.httpOnly": aBoolean,
+            "sticky.cookie.httpOnly": aBoolean, "sticky.cookie.maxAge": aScalar, "port": aScalar,
+            "proxyProtocol.version": aScalar,
           },
           "MiddlewareTCP": {
             "spec": anObject, "spec.ipAllowList": anObject, "spec.ipAllowList.sourceRange": textList,
@@ -107,6 +179,7 @@ templateSnippets:
             "spec": anObject, "spec.serverName": aText, "spec.insecureSkipVerify": aBoolean,
             "spec.rootCAs": objectList, "spec.rootCAsSecrets": textList, "spec.certificatesSecrets": textList,
             "spec.disableHTTP2": aBoolean, "spec.forwardingTimeouts": anObject,
+            "spec.forwardingTimeouts.dialTimeout": aScalar, "spec.forwardingTimeouts.responseHeaderTimeout": aScalar,
           },
           "TLSOption": {
             "spec": anObject, "spec.minVersion": aText, "spec.maxVersion": aText, "spec.sniStrict": aBoolean,
@@ -116,7 +189,8 @@ templateSnippets:
           "TraefikService": {
             "spec": anObject, "spec.mirroring": anObject, "spec.weighted": anObject,
             "spec.weighted.services": objectList, "spec.weighted.sticky": anObject,
-            "spec.weighted.sticky.cookie": anObject,
+            "spec.weighted.sticky.cookie": anObject, "spec.weighted.sticky.cookie.name": aScalar,
+            "spec.weighted.sticky.cookie.path": aScalar, "spec.weighted.sticky.cookie.maxAge": aScalar,
           },
         }
 

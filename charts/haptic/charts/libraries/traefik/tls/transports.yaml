@@ -55,9 +55,9 @@ templateSnippets:
           }
           location := "ServersTransport " + transport.metadata.name + ": spec"
           settings := map[string]string{"dialTimeout": "timeout connect", "responseHeaderTimeout": "timeout server"}
-          for name, value := range to_str_map(transport.spec.forwardingTimeouts) {
-            if time := milliseconds(value); time > 0 and settings contains name {
-              serverOpts.settings[settings[name]] = sprintf("%dms", time)
+          for name, value := range transport.spec.forwardingTimeouts {
+            if settings contains name and milliseconds(tostring(value)) > 0 {
+              serverOpts.settings[settings[name]] = sprintf("%dms", milliseconds(tostring(value)))
             } else {
               ReportIgnored(object, location + ".forwardingTimeouts." + name)
             }
