@@ -91,7 +91,8 @@ templateSnippets:
             buckets[sha256(host)[:2]] += "," + host
           }
           for host in unread {
-            if IsHostName(host) {
+            // Calling IsHostName for each would exceed the work budget. A misplaced star only matches no request.
+            if len(host) <= 253 and trimLeft(host, "abcdefghijklmnopqrstuvwxyz0123456789-_.*") == "" {
               buckets[sha256(host)[:2]] += "," + host
             }
           }
