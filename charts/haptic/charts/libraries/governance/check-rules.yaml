@@ -2,8 +2,8 @@
 templateSnippets:
   features-005-check-governance:
     template: |
-      {%- import "util-governance-settings" -%}
-      {%- import "util-governance-values" -%}
+      {%- import "util-governance-settings" for FindRuleError -%}
+      {%- import "util-governance-values" for TypeOf -%}
       {%%-
         fields := split("enabled resource path anyOf satisfiedBy setting hosts kinds required forbid min max allowed " +
           "pattern default onViolation enforcement namespaces exemptNamespaces message", " ")
@@ -110,8 +110,8 @@ templateSnippets:
 
   util-governance-settings:
     template: |
-      {%- import "util-governance-rules" -%}
-      {%- import "util-governance-values" -%}
+      {%- import "util-governance-rules" for GovernedObject, Rule -%}
+      {%- import "util-governance-values" for TypeOf -%}
       {%%
         // Reads a rule's text as an annotation's. Returns the value, or else what was expected.
         var ParseSetting = func(setting string, text string) (any, string) {

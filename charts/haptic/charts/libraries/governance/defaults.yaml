@@ -3,8 +3,8 @@
 templateSnippets:
   util-governance-defaults:
     template: |
-      {%- import "util-governance-rules" -%}
-      {%- import "util-governance-values" -%}
+      {%- import "util-governance-rules" for ExceededBound, FieldRules, GovernedObject, Rule -%}
+      {%- import "util-governance-values" for IsMissing, IsNumeric, TypeOf -%}
       {%%
         // Returns a copy of the object with one changed field. `message` is the text for an Event, or "".
         type Setter func(object GovernedObject, path string, value any, message string) GovernedObject
@@ -56,8 +56,8 @@ templateSnippets:
           show toJSON(sources)
         %%}
     template: |
-      {%- import "util-governance-defaults" -%}
-      {%- import "util-governance-rules" -%}
+      {%- import "util-governance-defaults" for Adjust -%}
+      {%- import "util-governance-rules" for GovernedObject, Rule -%}
       {%%-
         _ = Adjust(source, item, func(object GovernedObject, path string, value any, message string) GovernedObject {
           if message != "" {

@@ -3,7 +3,7 @@ templateSnippets:
   util-governance-effects:
     template: |
       {%- import "util-annotation-records" for Origin -%}
-      {%- import "util-governance-route" -%}
+      {%- import "util-governance-route" for GovernedRoute, HasSetting -%}
       {%%
         // One value that a setting has for the route's requests.
         type Effect struct {

@@ -3,8 +3,8 @@ templateSnippets:
   util-governance-enforce:
     template: |
       {%- import "util-acme" for IsChallengePath, IsChallengeRule -%}
-      {%- import "util-governance-defaults" -%}
-      {%- import "util-governance-rules" -%}
+      {%- import "util-governance-defaults" for Adjust -%}
+      {%- import "util-governance-rules" for GovernedObject, Rule -%}
       {%%
         type Violation struct {
           Rule Rule

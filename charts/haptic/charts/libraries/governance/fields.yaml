@@ -3,9 +3,9 @@
 templateSnippets:
   util-governance-fields:
     template: |
-      {%- import "util-governance-enforce" -%}
-      {%- import "util-governance-rules" -%}
-      {%- import "util-governance-values" -%}
+      {%- import "util-governance-enforce" for Violation -%}
+      {%- import "util-governance-rules" for ExceededBound, GovernedObject, Rule -%}
+      {%- import "util-governance-values" for IsMissing, IsNumeric, TypeOf -%}
       {%%
         // What the value must be, or "" if it complies.
         var FieldRequirement = func(rule Rule, value any) string {
@@ -99,7 +99,7 @@ templateSnippets:
           show toJSON(sources)
         %%}
     template: |
-      {%- import "util-governance-enforce" -%}
-      {%- import "util-governance-fields" -%}
-      {%- import "util-governance-rules" -%}
+      {%- import "util-governance-enforce" for Enforce -%}
+      {%- import "util-governance-fields" for FieldViolations -%}
+      {%- import "util-governance-rules" for FieldRules, GovernedObject, Rule -%}
       {%- Enforce(item, FieldRules(source, item) | flat_map(rule => FieldViolations(item, rule))) -%}

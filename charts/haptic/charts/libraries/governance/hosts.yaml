@@ -2,9 +2,9 @@
 templateSnippets:
   util-governance-hosts:
     template: |
-      {%- import "util-governance-enforce" -%}
-      {%- import "util-governance-fields" -%}
-      {%- import "util-governance-rules" -%}
+      {%- import "util-governance-enforce" for EnforceOnRoute, Violation -%}
+      {%- import "util-governance-fields" for FieldRequirement, IsOnIngressHosts -%}
+      {%- import "util-governance-rules" for GovernedObject, RouteRules, Rule, RulesIn, WithNamespace -%}
       {%%
         // What the host must be, or "" if it complies.
         var hostRequirement = func(object GovernedObject, rule Rule, host string) string {

@@ -9,7 +9,7 @@ templateSnippets:
   util-governance-route:
     template: |
       {%- import "util-annotation-records" -%}
-      {%- import "util-governance-rules" -%}
+      {%- import "util-governance-rules" for GovernedObject, Rule -%}
       {%%
         // One path of an Ingress, or one rule of another route.
         type GovernedRoute record {

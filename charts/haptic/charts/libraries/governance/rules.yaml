@@ -3,7 +3,7 @@ templateSnippets:
   util-governance-rules:
     template: |
       {%- import "util-acme" for IsSolverIngress, IsSolverRoute -%}
-      {%- import "util-governance-values" -%}
+      {%- import "util-governance-values" for IsMissing -%}
       {%- import "util-ingress-class" for IsOurs -%}
       {%- import "util-object-records" for ObjectMeta -%}
       {%%

@@ -2,12 +2,12 @@
 templateSnippets:
   util-governance-check-settings:
     template: |
-      {%- import "util-governance-effects" -%}
-      {%- import "util-governance-enforce" -%}
-      {%- import "util-governance-route" -%}
-      {%- import "util-governance-rules" -%}
-      {%- import "util-governance-settings" -%}
-      {%- import "util-governance-values" -%}
+      {%- import "util-governance-effects" for Effect, EffectsOf, IsLimit -%}
+      {%- import "util-governance-enforce" for EnforceOnRoute, Violation -%}
+      {%- import "util-governance-route" for GovernedRoute -%}
+      {%- import "util-governance-rules" for GovernedObject, RouteRules, Rule, WithNamespace -%}
+      {%- import "util-governance-settings" for BoundOf, ParseSetting -%}
+      {%- import "util-governance-values" for TypeOf -%}
       {%%
         // A pattern for the settings that this key of a layer can change in a way that no rule can check. A rule on
         // hosts has the setting "".

@@ -1,8 +1,6 @@
 # The fields of Traefik's objects that the library reads. Their CRDs may lack a schema, so read a typed field only after
 # routes/types.yaml has checked it. A field that it does not check is `any`.
 # middlewares/known-fields.yaml has the fields of Middlewares.
-#
-# Most imports in this library list no names, because the lists would exceed its share of the Helm release.
 templateSnippets:
   util-traefik-records:
     template: |

@@ -6,7 +6,7 @@ templateSnippets:
       {%- import "util-gateway-attach" for Attachment, Parents -%}
       {%- import "util-gateway-backends" for IsStreamRoute -%}
       {%- import "util-gateway-records" -%}
-      {%- import "util-governance-route" -%}
+      {%- import "util-governance-route" for AddLayer, DescribeRoute, GovernedRoute -%}
       {%- import "util-route-records" for RouteView -%}
       {%%
         var headerSettings = func(side string, modifier HeaderModifier) map[string]any {

@@ -7,7 +7,7 @@ templateSnippets:
     template: &listeners |
       {%- import "util-gateway" for ObjectKey -%}
       {%- import "util-gateway-cells" for SelectParent -%}
-      {%- import "util-governance-hosts" -%}
+      {%- import "util-governance-hosts" for CheckHosts -%}
       {%%-
         if _, isOurs := SelectParent(ObjectKey(item)); isOurs {
           hosts := toSlice(item.spec.listeners) | map(each => tostring(each.hostname))
@@ -25,7 +25,7 @@ templateSnippets:
   # Inherits: attachments, route
   gateway-published-900-governance:
     template: |
-      {%- import "util-governance-hosts" -%}
+      {%- import "util-governance-hosts" for CheckHosts -%}
       {%%-
         for attachment in attachments {
           if not renderSubject.rejected and attachment.Listener.mode != "TCP" {
@@ -45,7 +45,7 @@ templateSnippets:
     requires: [routePolicies]
     template: |
       {%- import "util-find-policy-levels" for FindLevels -%}
-      {%- import "util-governance-rules" -%}
+      {%- import "util-governance-rules" for GovernedObject, RouteRules, Rule -%}
       {%- import "util-route-policy-levels" for LoadPolicies -%}
       {%%-
         levels, layers := FindLevels(policyContext), []any{}
@@ -76,10 +76,10 @@ templateSnippets:
   # Inherits: attachment, object, options, route, rule
   gateway-route-zzzz-governance:
     template: |
-      {%- import "util-governance-check-settings" -%}
-      {%- import "util-governance-gateway-rules" -%}
-      {%- import "util-governance-hosts" -%}
-      {%- import "util-governance-route" -%}
+      {%- import "util-governance-check-settings" for CheckSettings, HasRouteRules -%}
+      {%- import "util-governance-gateway-rules" for DescribeRule, HostsWithTLS -%}
+      {%- import "util-governance-hosts" for ReportMissingTLS -%}
+      {%- import "util-governance-route" for GovernedRoute, LacksTLS -%}
       {%%-
         if route.isChallenge or not HasRouteRules(object) {
           return

@@ -5,7 +5,7 @@ templateSnippets:
   # Inherits: ingress, options
   ingress-options-900-governance:
     template: |
-      {%- import "util-governance-hosts" -%}
+      {%- import "util-governance-hosts" for CheckHosts, ListedHosts -%}
       {%%-
         // The options are also read for another Ingress, whose certificate this one uses.
         isOwn := ingress.metadata.namespace == renderSubject.namespace and ingress.metadata.name == renderSubject.name
@@ -27,7 +27,7 @@ templateSnippets:
   ingress-announce-900-governance:
     template: |
       {%- import "util-acme" for IsChallengePath -%}
-      {%- import "util-governance-hosts" -%}
+      {%- import "util-governance-hosts" for CheckHostExpression, CheckHosts, ReportMissingTLS -%}
       {%- import "util-listed-certificates" for ListsHost -%}
       {%%-
         ingress, route := published.Ingress, published.Route
@@ -64,8 +64,8 @@ templateSnippets:
   ingress-finish-950-governance:
     template: |
       {%- import "util-acme" for IsChallengePath -%}
-      {%- import "util-governance-check-settings" -%}
-      {%- import "util-governance-route" -%}
+      {%- import "util-governance-check-settings" for CheckSettings, HasRouteRules -%}
+      {%- import "util-governance-route" for DescribeRoute, GovernedRoute, HasSetting -%}
       {%- import "util-listed-certificates" for ListsHost -%}
       {%%-
         ofBackend := options.governedBackend

@@ -4,7 +4,7 @@ templateSnippets:
   governance-layers-500-traefik:
     requires: [traefikMiddlewares]
     template: &middlewares |
-      {%- import "util-governance-middlewares" -%}
+      {%- import "util-governance-middlewares" for AddMiddlewares -%}
       {%- AddMiddlewares(route) -%}
 
   # Inherits: route
@@ -14,7 +14,7 @@ templateSnippets:
 
   util-governance-middlewares:
     template: |
-      {%- import "util-governance-route" -%}
+      {%- import "util-governance-route" for AddLayer, GovernedRoute, HasSetting -%}
       {%- import "util-traefik-entry-points" for PortsOf -%}
       {%- import "util-traefik-ingresses" for IngressRouter, IsTraefiks, ReadRouter -%}
       {%- import "util-traefik-middleware" for Middleware -%}

@@ -9,9 +9,9 @@ templateSnippets:
       consumes: [route-inputs]
       effects: &effects [publishValue, recordEvent, registerFile]
     template: &routes |
-      {%- import "util-governance-hosts" -%}
-      {%- import "util-governance-check-settings" -%}
-      {%- import "util-governance-route" -%}
+      {%- import "util-governance-hosts" for CheckHosts, ListedHosts, ReportMissingTLS -%}
+      {%- import "util-governance-check-settings" for CheckSettings, HasRouteRules -%}
+      {%- import "util-governance-route" for AddLayer, DescribeRoute, GovernedRoute, LacksTLS -%}
       {%- import "util-read-annotations" for ReadLayers, ReadService -%}
       {%- import "util-route-layers" for HostLayer -%}
       {%- import "util-traefik-ingress-view" for IsSelected -%}
@@ -54,9 +54,9 @@ templateSnippets:
     requires: [traefikIngressRouteTCPs]
     incremental: {source: traefikIngressRouteTCPs, group: routes, consumes: [route-inputs], effects: *effects}
     template: &streams |
-      {%- import "util-governance-hosts" -%}
-      {%- import "util-governance-check-settings" -%}
-      {%- import "util-governance-route" -%}
+      {%- import "util-governance-hosts" for CheckHosts, ListedHosts, ReportMissingTLS -%}
+      {%- import "util-governance-check-settings" for CheckSettings, HasRouteRules -%}
+      {%- import "util-governance-route" for AddLayer, DescribeRoute, GovernedRoute -%}
       {%- import "util-read-annotations" for ReadLayers -%}
       {%- import "util-traefik-lookup" for LookUp -%}
       {%- import "util-traefik-read-tcp" for ReadStreamRoute, StreamRoute -%}

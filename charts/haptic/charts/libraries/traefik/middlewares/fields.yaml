@@ -2,7 +2,7 @@
 templateSnippets:
   util-traefik-middleware:
     template: |
-      {%- import "util-traefik-differences" -%}
+      {%- import "util-traefik-differences" for IsAccepted, OrAccept -%}
       {%%
         type ResponseHeader record { name, step string }
 
@@ -57,8 +57,8 @@ templateSnippets:
 
   util-traefik-middleware-fields:
     template: |
-      {%- import "util-route-filters" -%}
-      {%- import "util-traefik-middleware" -%}
+      {%- import "util-route-filters" for IsHeaderValue -%}
+      {%- import "util-traefik-middleware" for Ignore, Invalid, Middleware, Unsupported -%}
       {%%
         // An unknown field of these kinds could be a restriction.
         var guards = []string{

@@ -7,8 +7,8 @@ templateSnippets:
     requires: [traefikMiddlewares]
     incremental: {source: traefikMiddlewares, group: route-inputs, effects: [publishValue, recordEvent]}
     template: &publish |
-      {%- import "util-traefik-middleware" -%}
-      {%- import "util-traefik-read-middleware" -%}
+      {%- import "util-traefik-middleware" for Middleware -%}
+      {%- import "util-traefik-read-middleware" for ReadMiddleware -%}
       {%%-
         middleware := ReadMiddleware(item)
         key := middleware.namespace + "/" + middleware.name
@@ -35,15 +35,15 @@ templateSnippets:
 
   util-traefik-read-middleware:
     template: |
-      {%- import "util-traefik-access" -%}
-      {%- import "util-traefik-bodies" -%}
-      {%- import "util-traefik-compress" -%}
-      {%- import "util-traefik-errors" -%}
-      {%- import "util-traefik-forward-auth" -%}
-      {%- import "util-traefik-headers" -%}
-      {%- import "util-traefik-middleware" -%}
-      {%- import "util-traefik-middleware-fields" -%}
-      {%- import "util-traefik-paths" -%}
+      {%- import "util-traefik-access" for ReadAllowList, ReadBasicAuth, ReadInFlightLimit, ReadRateLimit -%}
+      {%- import "util-traefik-bodies" for ReadBuffering -%}
+      {%- import "util-traefik-compress" for ReadCompress -%}
+      {%- import "util-traefik-errors" for ReadErrors -%}
+      {%- import "util-traefik-forward-auth" for ReadForwardAuth -%}
+      {%- import "util-traefik-headers" for ReadHeaders -%}
+      {%- import "util-traefik-middleware" for Ignore, Invalid, Middleware, Unsupported -%}
+      {%- import "util-traefik-middleware-fields" for CheckFields -%}
+      {%- import "util-traefik-paths" for ReadRedirect, ReadRewrite -%}
       {%%
         const maxBytes = 65536
         // These are ignored, because no guard depends on them.

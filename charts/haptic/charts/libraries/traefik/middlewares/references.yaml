@@ -2,7 +2,7 @@
 templateSnippets:
   util-traefik-middleware-references:
     template: |
-      {%- import "util-traefik-middleware" -%}
+      {%- import "util-traefik-middleware" for Middleware -%}
       {%%
         // Bounds the chains of one list, also those that repeat each other.
         const maxMiddlewares = 64

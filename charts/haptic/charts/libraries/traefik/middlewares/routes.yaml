@@ -4,7 +4,7 @@ templateSnippets:
   # Inherits: ingress, options, rank
   ingress-options-600-traefik-middlewares:
     template: |
-      {%- import "util-traefik-ingress-middlewares" -%}
+      {%- import "util-traefik-ingress-middlewares" for MiddlewaresAnnotation, UseIngressMiddlewares -%}
       {%%-
         entryPoints, written := extraContext.traefik.entryPoints, ingress.metadata.annotations[MiddlewaresAnnotation]
         if tostring(written) != "" or keys(entryPoints) | filter(name => entryPoints[name].middlewares) {
@@ -15,9 +15,9 @@ templateSnippets:
   util-traefik-ingress-middlewares:
     template: |
       {%- import "util-ingress-records" -%}
-      {%- import "util-traefik-ingresses" -%}
-      {%- import "util-traefik-middlewares" -%}
-      {%- import "util-traefik-own-ports" -%}
+      {%- import "util-traefik-ingresses" for IsTraefiks -%}
+      {%- import "util-traefik-middlewares" for MiddlewareUse, UseMiddlewares -%}
+      {%- import "util-traefik-own-ports" for HasOwnPort -%}
       {%%
         const MiddlewaresAnnotation = "traefik.ingress.kubernetes.io/router.middlewares"
 
@@ -49,7 +49,7 @@ templateSnippets:
     template: |
       {%- import "util-ingress-records" -%}
       {%- import "util-route-records" -%}
-      {%- import "util-traefik-fields" -%}
+      {%- import "util-traefik-fields" for CloseRoute -%}
       {%%-
         if options.middlewareProblem {
           CloseRoute(route)
@@ -61,7 +61,7 @@ templateSnippets:
   # Inherits: options, serverOpts
   backend-directives-600-traefik-compression:
     template: |
-      {%- import "util-traefik-compression" -%}
+      {%- import "util-traefik-compression" for Compress -%}
       {%- if options.compressedTypes %}{% Compress(serverOpts, options.compressedTypes) %}{% end -%}
 
   # The kinds that the gateway library accepts in a rule's ExtensionRef filter.
@@ -72,9 +72,9 @@ templateSnippets:
   # Inherits: attachment, object, route, rule
   gateway-route-600-traefik-middlewares:
     template: |
-      {%- import "util-names" -%}
+      {%- import "util-names" for AgeRank -%}
       {%- import "util-route-records" -%}
-      {%- import "util-traefik-middlewares" -%}
+      {%- import "util-traefik-middlewares" for MiddlewareUse, UseMiddlewares -%}
       {%%-
         if object.kind != "HTTPRoute" and object.kind != "GRPCRoute" {
           return
@@ -110,7 +110,7 @@ templateSnippets:
   gateway-rule-backend-700-traefik-compression:
     template: |
       {%- import "util-gateway-rule-backend" -%}
-      {%- import "util-traefik-compression" -%}
+      {%- import "util-traefik-compression" for Compress -%}
       {%%-
         if types := ruleBackend.settings.compressed; types and (ruleBackend.hop == "" or ruleBackend.hop == "http") {
           Compress(ruleBackend.backend, types)
@@ -121,9 +121,9 @@ templateSnippets:
   # Inherits: addList, steps
   inherited-allow-lists-600-traefik:
     template: |
-      {%- import "util-inherited-allow-lists" -%}
-      {%- import "util-traefik-middleware" -%}
-      {%- import "util-traefik-middleware-references" -%}
+      {%- import "util-inherited-allow-lists" for InheritedAllowList -%}
+      {%- import "util-traefik-middleware" for Middleware -%}
+      {%- import "util-traefik-middleware-references" for ResolveMiddlewares -%}
       {%%-
         entryPoints := extraContext.traefik.entryPoints
         added := map[string]bool{}

@@ -100,7 +100,7 @@ templatingSettings:
 templateSnippets:
   global-settings-420-middleware-steps:
     template: |
-      {%- import "util-lua" -%}
+      {%- import "util-lua" for LoadLua -%}
       {%%-
         show LoadLua("middleware-ports.lua", render "middleware-ports.lua")
         show LoadLua("middleware-paths.lua", render "middleware-paths.lua")
@@ -113,5 +113,5 @@ templateSnippets:
   # After the other scripts, so that it replaces the handlers in a user's older copy of middleware-access.lua.
   global-settings-421-middleware-hops:
     template: |
-      {%- import "util-lua" -%}
+      {%- import "util-lua" for LoadLua -%}
       {{- LoadLua("middleware-hops.lua", render "middleware-hops.lua") -}}

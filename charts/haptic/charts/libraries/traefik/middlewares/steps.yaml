@@ -26,15 +26,15 @@
 templateSnippets:
   util-traefik-middlewares:
     template: |
-      {%- import "util-guard-origins" -%}
+      {%- import "util-guard-origins" for FromRoute, NoteGuardOrigin -%}
       {%- import "util-object-records" -%}
-      {%- import "util-route-filters" -%}
-      {%- import "util-route-owner" -%}
-      {%- import "util-traefik-access" -%}
-      {%- import "util-traefik-errors" -%}
-      {%- import "util-traefik-forward-auth" -%}
-      {%- import "util-traefik-middleware" -%}
-      {%- import "util-traefik-middleware-references" -%}
+      {%- import "util-route-filters" for Filter, ReadSteps, StepDefinition -%}
+      {%- import "util-route-owner" for OwnerID -%}
+      {%- import "util-traefik-access" for BasicAuthSteps, RateLimitSteps -%}
+      {%- import "util-traefik-errors" for ErrorsSteps -%}
+      {%- import "util-traefik-forward-auth" for ForwardAuthSteps -%}
+      {%- import "util-traefik-middleware" for Middleware -%}
+      {%- import "util-traefik-middleware-references" for ResolveMiddlewares -%}
       {%%
         const maxEncodedLength = 100000
 

@@ -6,7 +6,7 @@ templateSnippets:
     template: |
       {%- import "util-ingress-records" -%}
       {%- import "util-service-summaries" for ServiceOfPath -%}
-      {%- import "util-traefik-backends" -%}
+      {%- import "util-traefik-backends" for ConfigureBackend, ReadServiceAnnotations, ServiceUse -%}
       {%%-
         if options.isDetour or serverOpts.mode == "tcp" {
           return
@@ -32,7 +32,7 @@ templateSnippets:
   route-data-015-traefik-port:
     incremental: {mode: function}
     template: |
-      {%- import "util-services" -%}
+      {%- import "util-services" for ResolveService -%}
       {%%-
         if port := ResolveService(props.namespace, props.name, props.port); port.Reason == "" {
           summary := map[string]any{"name": port.Name, "number": port.Number, "appProtocol": port.AppProtocol}
@@ -45,15 +45,15 @@ templateSnippets:
 
   util-traefik-backends:
     template: |
-      {%- import "util-names" -%}
+      {%- import "util-names" for IsHeaderName -%}
       {%- import "util-object-records" -%}
-      {%- import "util-route-filters" -%}
+      {%- import "util-route-filters" for Filter -%}
       {%- import "util-route-records" -%}
-      {%- import "util-route-sessions" -%}
-      {%- import "util-traefik-fields" -%}
-      {%- import "util-traefik-lookup" -%}
+      {%- import "util-route-sessions" for Affinity, WithAffinity -%}
+      {%- import "util-traefik-fields" for AnnotationPrefix, CheckFields, IsTrue, ReportClosed, ReportIgnored -%}
+      {%- import "util-traefik-lookup" for LookUp -%}
       {%- import "util-traefik-records" -%}
-      {%- import "util-traefik-transports" -%}
+      {%- import "util-traefik-transports" for ApplyTransport, TransportTLS -%}
       {%%
         // `object` gets the Events, and `from` names the Service. `spec` is like an entry of a rule's `services`.
         type ServiceUse record { object, from KubeObject; spec ServiceSpec; field, namespace, name, port string }

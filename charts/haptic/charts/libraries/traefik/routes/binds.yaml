@@ -3,13 +3,13 @@
 templateSnippets:
   private-ports-600-traefik:
     template: |
-      {%- import "util-traefik-own-ports" -%}
+      {%- import "util-traefik-own-ports" for OwnPorts -%}
       {%- for port in OwnPorts("http", "https", "tcp") %}{{ port }} {% end -%}
 
   http-bind-extra-600-traefik:
     template: |
-      {% import "util-bind" %}
-      {% import "util-traefik-own-ports" %}
+      {% import "util-bind" for Bind %}
+      {% import "util-traefik-own-ports" for OwnPorts %}
       {% for port in OwnPorts("http") %}
           {{ Bind(toint(port)) }} name entry-{{ port }}
       {% end %}
@@ -17,8 +17,8 @@ templateSnippets:
   # Inherits: ssl
   ssl-further-binds-600-traefik:
     template: |
-      {% import "util-bind" %}
-      {% import "util-traefik-own-ports" %}
+      {% import "util-bind" for Bind %}
+      {% import "util-traefik-own-ports" for OwnPorts %}
       {% for port in OwnPorts("https") %}
           {{ Bind(toint(port)) }} name entry-{{ port }} {{ ssl }} alpn h2,http/1.1
       {% end %}
@@ -26,8 +26,8 @@ templateSnippets:
   # Answers 404 if the route's flags from PortFlags do not fit the port.
   frontend-after-routing-600-traefik-ports:
     template: |
-      {% import "util-reason" %}
-      {% import "util-traefik-own-ports" %}
+      {% import "util-reason" for Reason %}
+      {% import "util-traefik-own-ports" for OwnPorts %}
       {% if ports := OwnPorts("http", "https"); ports %}
           {% const refuse = "http-request deny deny_status 404 if" %}
           {% const onPort, hasFlag = "var(txn.haptic_port) -m str", "var(txn.path_match),field(4,:) -m sub" %}
@@ -41,15 +41,15 @@ templateSnippets:
   # Names the frontends below.
   client-frontends-600-traefik:
     template: |
-      {% import "util-traefik-own-ports" %}
+      {% import "util-traefik-own-ports" for OwnPorts %}
       {% for port in OwnPorts("tcp") %}haptic-entry-{{ port }} {% end %}
 
   # tcp-ports.map has the backend of each port.
   frontends-320-traefik-tcp-ports:
     template: |
-      {% import "util-bind" %}
-      {% import "util-register-map" %}
-      {% import "util-traefik-own-ports" %}
+      {% import "util-bind" for Bind %}
+      {% import "util-register-map" for RegisterMap %}
+      {% import "util-traefik-own-ports" for OwnPorts %}
       {% if ports := OwnPorts("tcp"); ports %}
       {% const name = "tcp-ports.map" -%}
       {% backends := RegisterMap(name, incremental_ranked_text_fragment("routes", name), false) %}

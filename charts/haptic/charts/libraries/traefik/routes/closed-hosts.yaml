@@ -29,13 +29,13 @@ templateSnippets:
 
   util-traefik-close-hosts:
     template: |
-      {%- import "ingress-reservations" -%}
-      {%- import "util-publish" -%}
-      {%- import "util-route-filters" -%}
-      {%- import "util-route-owner" -%}
-      {%- import "util-stored-text" -%}
-      {%- import "util-traefik-matches" -%}
-      {%- import "util-traefik-read" -%}
+      {%- import "ingress-reservations" for IsReserved -%}
+      {%- import "util-publish" for MapEntry -%}
+      {%- import "util-route-filters" for Filter -%}
+      {%- import "util-route-owner" for OwnerID -%}
+      {%- import "util-stored-text" for StoreText -%}
+      {%- import "util-traefik-matches" for HostCondition, RuleMatch -%}
+      {%- import "util-traefik-read" for IngressRoute -%}
       {%%
         // Up to this many hosts get a match each.
         const shortList = 50
@@ -73,9 +73,9 @@ templateSnippets:
 
   util-traefik-list-closed-hosts:
     template: |
-      {%- import "util-route-owner" -%}
-      {%- import "util-traefik-parser" -%}
-      {%- import "util-traefik-read" -%}
+      {%- import "util-route-owner" for OwnerID -%}
+      {%- import "util-traefik-parser" for HostArguments -%}
+      {%- import "util-traefik-read" for IngressRoute -%}
       {%- import "util-traefik-records" -%}
       {%%
         // As many as the work budget allows.
@@ -114,7 +114,7 @@ templateSnippets:
   # Inherits: published
   ingress-announce-620-traefik-wildcards:
     template: |
-      {%- import "util-publish" -%}
+      {%- import "util-publish" for MapEntry -%}
       {%%-
         route := published.Route
         if extraContext.reserveHosts and hasPrefix(route.Host, "*") {
@@ -126,7 +126,7 @@ templateSnippets:
   # Sends the requests whose host may be closed through the matcher in Lua.
   frontend-matchers-advanced-010-traefik-closed-hosts:
     template: |
-      {% import "util-optional-maps" %}
+      {% import "util-optional-maps" for MapPath %}
       {% data := "map_str(" + MapPath("annotation-data") + ")" %}
       {% const mayBeClosed = "haptic_closes_hosts haptic_has_wildcard haptic_chose_ingress haptic_closed_bucket" -%}
           # A wildcard Ingress must not get the requests for a host that an unreadable rule closes.

@@ -16,7 +16,7 @@ templateSnippets:
   util-traefik-entry-points:
     template: |
       {%- import "util-object-records" -%}
-      {%- import "util-traefik-own-ports" -%}
+      {%- import "util-traefik-own-ports" for ProtocolOf -%}
       {%%
         // The entry points that serve a route, of those that it names. A route with TLS takes no plain requests.
         var SelectEntryPoints = func(object KubeObject, field string, names []string, hasTLS bool) []string {
@@ -51,9 +51,9 @@ templateSnippets:
   # An entry point with redirectTo sends all requests of its port to HTTPS, apart from ACME challenges.
   traefik-entry-point-redirect:
     template: |
-      {%- import "util-acme" -%}
-      {%- import "util-reason" -%}
-      {%- import "util-traefik-own-ports" -%}
+      {%- import "util-acme" for AcmeChallengePath -%}
+      {%- import "util-reason" for Reason -%}
+      {%- import "util-traefik-own-ports" for HasOwnPort, OwnPorts, ProtocolOf -%}
       {%%-
         entryPoints := extraContext.traefik.entryPoints
         for name in keys(entryPoints) | filter(each => entryPoints[each].redirectTo) {

@@ -2,13 +2,13 @@
 templateSnippets:
   util-traefik-ingresses:
     template: |
-      {%- import "util-ingress-class-summaries" -%}
-      {%- import "util-ingress-deleted-class" -%}
+      {%- import "util-ingress-class-summaries" for ClassNamed, DefaultClasses -%}
+      {%- import "util-ingress-deleted-class" for NamedClass -%}
       {%- import "util-ingress-records" -%}
-      {%- import "util-traefik-entry-points" -%}
-      {%- import "util-traefik-fields" -%}
+      {%- import "util-traefik-entry-points" for SelectEntryPoints -%}
+      {%- import "util-traefik-fields" for AnnotationPrefix, IsTrue, ReportClosed, ReportIgnored -%}
       {%- import "util-traefik-records" -%}
-      {%- import "util-traefik-tls-options" -%}
+      {%- import "util-traefik-tls-options" for FindTLSOption, TLSOption -%}
       {%%
         type IngressRouter struct {
           EntryPoints []string

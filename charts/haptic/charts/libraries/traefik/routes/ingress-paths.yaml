@@ -2,17 +2,17 @@
 templateSnippets:
   util-traefik-ingress-paths:
     template: |
-      {%- import "util-acme" -%}
-      {%- import "util-expressions" -%}
+      {%- import "util-acme" for IsChallengePath -%}
+      {%- import "util-expressions" for ExpressionError -%}
       {%- import "util-ingress-records" -%}
-      {%- import "util-names" -%}
-      {%- import "util-route" -%}
+      {%- import "util-names" for IsPath, NormalizePath -%}
+      {%- import "util-route" for Route -%}
       {%- import "util-route-records" -%}
-      {%- import "util-traefik-entry-points" -%}
-      {%- import "util-traefik-fields" -%}
-      {%- import "util-traefik-ingresses" -%}
-      {%- import "util-traefik-matches" -%}
-      {%- import "util-traefik-publish-rules" -%}
+      {%- import "util-traefik-entry-points" for PortsOf -%}
+      {%- import "util-traefik-fields" for CloseRoute, ReportClosed -%}
+      {%- import "util-traefik-ingresses" for IngressRouter -%}
+      {%- import "util-traefik-matches" for PathExpression, RuleMatch -%}
+      {%- import "util-traefik-publish-rules" for PublishMatch, Router, TopPriority -%}
       {%%
         // The router's PathType applies only to a path of the type ImplementationSpecific.
         var matchOf = func(path IngressPath, route RouteView, router IngressRouter) RuleMatch {

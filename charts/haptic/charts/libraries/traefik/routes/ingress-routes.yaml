@@ -4,21 +4,21 @@ templateSnippets:
   route-inputs-800-traefik-ingress-routes:
     incremental:
       bindingsTemplate: &ingressRoutes |
-        {%- import "util-traefik-sources" -%}
+        {%- import "util-traefik-sources" for Sources -%}
         {{- Sources("IngressRoutes") -}}
       group: route-inputs
       effects: [publishValue, recordEvent, registerFile]
       runsWhenRejected: true
     template: |
-      {%- import "util-names" -%}
-      {%- import "util-traefik-entry-points" -%}
-      {%- import "util-traefik-ingress-view" -%}
-      {%- import "util-traefik-list-closed-hosts" -%}
-      {%- import "util-traefik-publish-rules" -%}
-      {%- import "util-traefik-publish-view" -%}
-      {%- import "util-traefik-read" -%}
-      {%- import "util-traefik-services" -%}
-      {%- import "util-traefik-tls-options" -%}
+      {%- import "util-names" for AgeRank -%}
+      {%- import "util-traefik-entry-points" for PortsOf -%}
+      {%- import "util-traefik-ingress-view" for IsSelected -%}
+      {%- import "util-traefik-list-closed-hosts" for PublishClosedHosts -%}
+      {%- import "util-traefik-publish-rules" for AnnounceMatch, PriorityOf, Router -%}
+      {%- import "util-traefik-publish-view" for PublishViewInputs -%}
+      {%- import "util-traefik-read" for ReadIngressRoute -%}
+      {%- import "util-traefik-services" for IsDashboard -%}
+      {%- import "util-traefik-tls-options" for OptionOfRoute -%}
       {%%-
         if not IsSelected(item) {
           return
@@ -49,9 +49,9 @@ templateSnippets:
       # A rejected IngressRoute keeps its rules and certificates, and answers 503.
       runsWhenRejected: true
     template: |
-      {%- import "util-traefik-ingress-routes" -%}
-      {%- import "util-traefik-ingress-view" -%}
-      {%- import "util-traefik-read" -%}
+      {%- import "util-traefik-ingress-routes" for PublishIngressRoute -%}
+      {%- import "util-traefik-ingress-view" for IsSelected -%}
+      {%- import "util-traefik-read" for ReadIngressRoute -%}
       {%%-
         if IsSelected(item) {
           PublishIngressRoute(ReadIngressRoute(item))
@@ -60,32 +60,31 @@ templateSnippets:
 
   util-traefik-ingress-routes:
     template: |
-      {%- import "ingress-reservations" -%}
-      {%- import "util-annotate-route" -%}
+      {%- import "ingress-reservations" for IsReserved -%}
+      {%- import "util-annotate-route" for AnnotateRoute -%}
       {%- import "util-annotation-contexts" for NewRouteContext -%}
       {%- import "util-annotation-records" -%}
-      {%- import "util-enforce-unread-guards" -%}
+      {%- import "util-enforce-unread-guards" for CheckUnreadGuards -%}
       {%- import "util-ingress-records" -%}
-      {%- import "util-names" -%}
-      {%- import "util-read-annotations" -%}
-      {%- import "util-route" -%}
-      {%- import "util-route-layers" -%}
-      {%- import "util-route-owner" -%}
+      {%- import "util-names" for AgeRank -%}
+      {%- import "util-read-annotations" for ReadLayers -%}
+      {%- import "util-route" for Route -%}
+      {%- import "util-route-layers" for HostLayer, Layer -%}
+      {%- import "util-route-owner" for OwnerID -%}
       {%- import "util-route-records" -%}
-      {%- import "util-traefik-close-hosts" -%}
-      {%- import "util-traefik-closed-hosts" -%}
-      {%- import "util-traefik-entry-points" -%}
-      {%- import "util-traefik-fields" -%}
-      {%- import "util-traefik-ingress-view" -%}
-      {%- import "util-traefik-matches" -%}
-      {%- import "util-traefik-middlewares" -%}
-      {%- import "util-traefik-publish-rules" -%}
-      {%- import "util-traefik-publish-view" -%}
-      {%- import "util-traefik-read" -%}
+      {%- import "util-traefik-close-hosts" for ClosingMatches -%}
+      {%- import "util-traefik-closed-hosts" for ClosedBy -%}
+      {%- import "util-traefik-entry-points" for PortsOf -%}
+      {%- import "util-traefik-fields" for CheckFields, CloseRoute -%}
+      {%- import "util-traefik-ingress-view" for PublishKind -%}
+      {%- import "util-traefik-middlewares" for MiddlewareUse, UseMiddlewares -%}
+      {%- import "util-traefik-publish-rules" for PriorityOf, PublishMatch, Router, TopPriority -%}
+      {%- import "util-traefik-publish-view" for PublishViewCertificates -%}
+      {%- import "util-traefik-read" for IngressRoute, Rule -%}
       {%- import "util-traefik-records" -%}
-      {%- import "util-traefik-services" -%}
-      {%- import "util-traefik-tls-flags" -%}
-      {%- import "util-traefik-tls-options" -%}
+      {%- import "util-traefik-services" for IsDashboard, RuleTarget, UseServices -%}
+      {%- import "util-traefik-tls-flags" for TLSFlags -%}
+      {%- import "util-traefik-tls-options" for OptionOfRoute, TLSOption, WithTLSOption -%}
       {%%
         // Combines the object's annotations, its host's defaults, routeDefaults and its TLSOption. nil if none applies.
         var readAnnotations = func(view IngressObject, layer Layer, option TLSOption) Annotations {

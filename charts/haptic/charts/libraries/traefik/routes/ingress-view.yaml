@@ -3,13 +3,13 @@
 templateSnippets:
   util-traefik-ingress-view:
     template: |
-      {%- import "util-certificates" -%}
+      {%- import "util-certificates" for CertificateNames, Covers, LoadCertificate -%}
       {%- import "util-ingress-records" -%}
       {%- import "util-object-records" -%}
-      {%- import "util-publish" -%}
-      {%- import "util-tls-wildcards" -%}
+      {%- import "util-publish" for MapEntry -%}
+      {%- import "util-tls-wildcards" for WildcardOf -%}
       {%- import "util-traefik-records" -%}
-      {%- import "util-traefik-watches" -%}
+      {%- import "util-traefik-watches" for TraefikObject -%}
       {%%
         // Whether the object has our class, and has no twin in the current API group.
         var IsSelected = func(object TraefikRoute) bool {
@@ -75,16 +75,16 @@ templateSnippets:
 
   util-traefik-publish-view:
     template: |
-      {%- import "ingress-certificates" -%}
+      {%- import "ingress-certificates" for PublishCertificates -%}
       {%- import "util-annotation-records" -%}
       {%- import "util-ingress-records" -%}
-      {%- import "util-names" -%}
-      {%- import "util-publish-offers" -%}
-      {%- import "util-reserve-hosts" -%}
-      {%- import "util-route-owner" -%}
-      {%- import "util-traefik-store-options" -%}
-      {%- import "util-traefik-tls-names" -%}
-      {%- import "util-traefik-tls-options" -%}
+      {%- import "util-names" for AgeRank -%}
+      {%- import "util-publish-offers" for PublishOffers -%}
+      {%- import "util-reserve-hosts" for HostClaim, ReserveHosts -%}
+      {%- import "util-route-owner" for OwnerID -%}
+      {%- import "util-traefik-store-options" for ProposeWithStore -%}
+      {%- import "util-traefik-tls-names" for PublishTLSNames -%}
+      {%- import "util-traefik-tls-options" for PublishTLSInputs, TLSOption -%}
       {%%
         // Publishes reservations, certificates and TLS settings one stage early, as the ingress library does.
         var PublishViewInputs = func(view IngressObject, option TLSOption) {

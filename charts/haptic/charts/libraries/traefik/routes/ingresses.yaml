@@ -11,10 +11,10 @@ templateSnippets:
       runsWhenRejected: true
     template: |
       {%- import "util-ingress-class" for IsOurs -%}
-      {%- import "util-names" -%}
-      {%- import "util-traefik-ingresses" -%}
-      {%- import "util-traefik-tls-names" -%}
-      {%- import "util-traefik-tls-options" -%}
+      {%- import "util-names" for AgeRank -%}
+      {%- import "util-traefik-ingresses" for IsTraefiks, ReadRouter -%}
+      {%- import "util-traefik-tls-names" for PublishTLSNames -%}
+      {%- import "util-traefik-tls-options" for PublishTLSInputs -%}
       {%%-
         if not IsOurs(item) {
           return
@@ -44,9 +44,9 @@ templateSnippets:
   ingress-host-700-traefik:
     template: |
       {%- import "util-ingress-records" -%}
-      {%- import "util-traefik-ingresses" -%}
-      {%- import "util-traefik-store-options" -%}
-      {%- import "util-traefik-tls-options" -%}
+      {%- import "util-traefik-ingresses" for IngressRouter, IsTraefiks, ReadRouter -%}
+      {%- import "util-traefik-store-options" for ProposeWithStore -%}
+      {%- import "util-traefik-tls-options" for WithTLSOption -%}
       {%%-
         if isNil(options.isTraefik) {
           options.isTraefik = IsTraefiks(ingress)
@@ -69,8 +69,8 @@ templateSnippets:
   ingress-claim-zzzz-traefik:
     template: |
       {%- import "util-ingress-records" -%}
-      {%- import "util-traefik-ingress-paths" -%}
-      {%- import "util-traefik-ingresses" -%}
+      {%- import "util-traefik-ingress-paths" for PublishPath -%}
+      {%- import "util-traefik-ingresses" for IngressRouter -%}
       {%%-
         if router, found := options.traefikRouter.(IngressRouter); found {
           route.skip = route.skip or not router.EntryPoints
@@ -84,15 +84,15 @@ templateSnippets:
   # Inherits: ingress, options, route
   ingress-route-900-traefik:
     template: |
-      {%- import "util-acme" -%}
+      {%- import "util-acme" for IsChallengePath -%}
       {%- import "util-ingress-records" -%}
       {%- import "util-route-records" -%}
-      {%- import "util-traefik-closed-hosts" -%}
-      {%- import "util-traefik-entry-points" -%}
-      {%- import "util-traefik-fields" -%}
-      {%- import "util-traefik-ingresses" -%}
-      {%- import "util-traefik-own-ports" -%}
-      {%- import "util-traefik-tls-flags" -%}
+      {%- import "util-traefik-closed-hosts" for ClosedBy -%}
+      {%- import "util-traefik-entry-points" for PortsOf -%}
+      {%- import "util-traefik-fields" for CloseRoute, ReportClosed -%}
+      {%- import "util-traefik-ingresses" for IngressRouter -%}
+      {%- import "util-traefik-own-ports" for PortFlags -%}
+      {%- import "util-traefik-tls-flags" for TLSFlags -%}
       {%%-
         router, _ := options.traefikRouter.(IngressRouter)
         if cause := ClosedBy(ingress.metadata.namespace, route.host); cause != "" {
@@ -119,8 +119,8 @@ templateSnippets:
   ingress-finish-zzzz-traefik:
     template: |
       {%- import "util-ingress-records" -%}
-      {%- import "util-traefik-ingress-paths" -%}
-      {%- import "util-traefik-ingresses" -%}
+      {%- import "util-traefik-ingress-paths" for PublishPath -%}
+      {%- import "util-traefik-ingresses" for IngressRouter -%}
       {%%-
         if router, found := options.traefikRouter.(IngressRouter); found {
           PublishPath(ingress, path, route, rank, router)

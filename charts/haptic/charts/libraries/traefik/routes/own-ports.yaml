@@ -48,7 +48,7 @@ templateSnippets:
   # Rejects a port that is out of range or taken.
   features-021-check-traefik-ports:
     template: |
-      {%- import "util-traefik-own-ports" -%}
+      {%- import "util-traefik-own-ports" for HasOwnPort -%}
       {%%-
         entryPoints, taken := extraContext.traefik.entryPoints, map[string]string{}
         for name, port := range merge(extraContext.ports, extraContext.gateway.sidecarPorts) {

@@ -4,13 +4,13 @@ templateSnippets:
     template: |
       {%- import "util-ingress-records" -%}
       {%- import "util-object-records" -%}
-      {%- import "util-traefik-entry-points" -%}
-      {%- import "util-traefik-fields" -%}
-      {%- import "util-traefik-ingress-view" -%}
-      {%- import "util-traefik-matches" -%}
-      {%- import "util-traefik-parser" -%}
+      {%- import "util-traefik-entry-points" for SelectEntryPoints -%}
+      {%- import "util-traefik-fields" for ReportClosed -%}
+      {%- import "util-traefik-ingress-view" for IngressView -%}
+      {%- import "util-traefik-matches" for ReadMatches, RuleMatch -%}
+      {%- import "util-traefik-parser" for GuessHosts, MaxRuleBytes -%}
       {%- import "util-traefik-records" -%}
-      {%- import "util-traefik-types" -%}
+      {%- import "util-traefik-types" for CheckRuleTypes, CheckSpecTypes -%}
       {%%
         // Keeps an object within its work budget. Beyond that, it could not even close its hosts.
         const maxMatchers = 1000

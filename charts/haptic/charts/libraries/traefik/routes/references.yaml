@@ -4,7 +4,7 @@ templateSnippets:
     template: |
       {%- import "util-object-records" -%}
       {%- import "util-traefik-records" -%}
-      {%- import "util-traefik-watches" -%}
+      {%- import "util-traefik-watches" for TraefikObject -%}
       {%%
         const CrossNamespaceAdvice = "Move it, or set extraContext.traefik.allowCrossNamespace"
 

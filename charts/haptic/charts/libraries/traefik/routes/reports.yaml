@@ -3,7 +3,7 @@ templateSnippets:
   util-traefik-fields:
     template: |
       {%- import "util-object-records" -%}
-      {%- import "util-route-backends" -%}
+      {%- import "util-route-backends" for RespondStep, Response -%}
       {%- import "util-route-records" -%}
       {%%
         const AnnotationPrefix = "traefik.ingress.kubernetes.io/"

@@ -3,18 +3,18 @@
 templateSnippets:
   util-traefik-services:
     template: |
-      {%- import "ingress-backend" -%}
+      {%- import "ingress-backend" for BackendOptions -%}
       {%- import "util-ingress-records" -%}
-      {%- import "util-names" -%}
+      {%- import "util-names" for IsHeaderName -%}
       {%- import "util-object-records" -%}
-      {%- import "util-permitted-backend" -%}
-      {%- import "util-route-backends" -%}
+      {%- import "util-permitted-backend" for UsePermittedService -%}
+      {%- import "util-route-backends" for Choice, RespondStep, Response, SplitStep -%}
       {%- import "util-route-records" -%}
-      {%- import "util-route-sessions" -%}
-      {%- import "util-traefik-fields" -%}
-      {%- import "util-traefik-lookup" -%}
+      {%- import "util-route-sessions" for Session, SessionChoice, SessionStep, WithSessions -%}
+      {%- import "util-traefik-fields" for CheckFields, ReportClosed, ReportIgnored -%}
+      {%- import "util-traefik-lookup" for CrossNamespaceAdvice, LookUp -%}
       {%- import "util-traefik-records" -%}
-      {%- import "util-traefik-types" -%}
+      {%- import "util-traefik-types" for CheckObjectTypes, CheckReferenceTypes -%}
       {%%
         type RuleTarget struct {
           // Backend is "" if the rule must be closed. Steps choose among several, or prepare the request for it.

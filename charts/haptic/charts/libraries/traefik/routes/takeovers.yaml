@@ -4,18 +4,18 @@ templateSnippets:
   status-patches-800-traefik:
     incremental:
       bindingsTemplate: |
-        {%- import "util-traefik-sources" -%}
+        {%- import "util-traefik-sources" for Sources -%}
         {{- Sources("ingresses", "IngressRoutes", "IngressRouteTCPs") -}}
       group: takeovers
       consumes: [route-inputs, routes, shared-hosts]
       effects: [publishValue, recordEvent]
     template: |
-      {%- import "ingress-conflicts" -%}
-      {%- import "util-handshake-sources" -%}
-      {%- import "util-route-owner" -%}
-      {%- import "util-takeovers" -%}
-      {%- import "util-traefik-lost-guards" -%}
-      {%- import "util-traefik-takeovers" -%}
+      {%- import "ingress-conflicts" for ReportConflict -%}
+      {%- import "util-handshake-sources" for PublishHandshakeSources -%}
+      {%- import "util-route-owner" for OwnerID -%}
+      {%- import "util-takeovers" for CheckClaims -%}
+      {%- import "util-traefik-lost-guards" for ReportLostGuards -%}
+      {%- import "util-traefik-takeovers" for CheckRuleClaims -%}
       {%%-
         CheckRuleClaims(item)
         ReportLostGuards(item)
@@ -38,7 +38,7 @@ templateSnippets:
       {%- import "util-claim-losses" for Obstacle, PublishLoss, SelectClaim -%}
       {%- import "util-object-records" -%}
       {%- import "util-route-claim" for ClaimKey, RequestClaim -%}
-      {%- import "util-route-owner" -%}
+      {%- import "util-route-owner" for OwnerID -%}
       {%%
         // /apiv2 takes requests from Traefik's prefix /api, which CheckClaims cannot see by comparing segments.
         var reportTakenPrefix = func(claim RequestClaim) {
@@ -99,7 +99,7 @@ templateSnippets:
   features-610-traefik-shared-hosts:
     incremental:
       bindingsTemplate: |
-        {%- import "util-traefik-sources" -%}
+        {%- import "util-traefik-sources" for Sources -%}
         {%- if templateSnippets contains "shared-ingress-hosts" -%}
           {{- Sources("IngressRoutes", "IngressRouteTCPs", "TLSStores") -}}
         {%- else -%}

@@ -7,7 +7,7 @@ templateSnippets:
   util-traefik-types:
     template: |
       {%- import "util-object-records" -%}
-      {%- import "util-traefik-fields" -%}
+      {%- import "util-traefik-fields" for ReportClosed -%}
       {%- import "util-traefik-records" -%}
       {%%
         const objectList, anObject, aNumber = "a list of objects", "an object", "a number"

@@ -7,8 +7,8 @@
 templateSnippets:
   util-traefik-rule-ranks:
     template: |
-      {%- import "util-claimed-guards" -%}
-      {%- import "util-route-backends" -%}
+      {%- import "util-claimed-guards" for IdentifyGuards -%}
+      {%- import "util-route-backends" for RespondStep, Response -%}
       {%- import "util-route-claim" for ClaimedGuard -%}
       {%- import "util-traefik-rule-summary" -%}
       {%%
@@ -42,9 +42,9 @@ templateSnippets:
   # Inherits: published
   ingress-announce-610-traefik-ranks:
     template: |
-      {%- import "util-acme" -%}
-      {%- import "util-ingress-deleted-class" -%}
-      {%- import "util-route-owner" -%}
+      {%- import "util-acme" for IsChallengePath -%}
+      {%- import "util-ingress-deleted-class" for NamedClass -%}
+      {%- import "util-route-owner" for OwnerID -%}
       {%- import "util-traefik-rule-ranks" for PublishRankedRule -%}
       {%- import "util-traefik-rule-summary" -%}
       {%%-
@@ -67,9 +67,9 @@ templateSnippets:
   util-traefik-lost-guards:
     template: |
       {%- import "util-object-records" -%}
-      {%- import "util-route-owner" -%}
-      {%- import "util-tls-wildcards" -%}
-      {%- import "util-traefik-rule-ranks" -%}
+      {%- import "util-route-owner" for OwnerID -%}
+      {%- import "util-tls-wildcards" for WildcardOf -%}
+      {%- import "util-traefik-rule-ranks" for RankedRule -%}
       {%%
         // Another namespace's rules must not use up this object's work budget.
         const maxComparisons = 10000

@@ -2,10 +2,10 @@
 templateSnippets:
   util-traefik-matches:
     template: |
-      {%- import "util-expressions" -%}
-      {%- import "util-names" -%}
-      {%- import "util-route-filters" -%}
-      {%- import "util-traefik-parser" -%}
+      {%- import "util-expressions" for ExpressionError, LiteralStart, ToPCRE -%}
+      {%- import "util-names" for IsCIDR, IsPath, NormalizePath -%}
+      {%- import "util-route-filters" for Filter, IsHeaderValue -%}
+      {%- import "util-traefik-parser" for IsHostName, Matcher, ParseRule -%}
       {%%
         type RuleMatch struct {
           // A name, *.DOMAIN, or "" for any host.
@@ -178,5 +178,5 @@ templateSnippets:
 
   global-settings-440-traefik-match:
     template: |
-      {%- import "util-lua" -%}
+      {%- import "util-lua" for LoadLua -%}
       {{- LoadLua("traefik-match.lua", render "traefik-match.lua") -}}

@@ -5,7 +5,7 @@ templateSnippets:
   util-traefik-outranked:
     template: |
       {%- import "util-object-records" -%}
-      {%- import "util-route-owner" -%}
+      {%- import "util-route-owner" for OwnerID -%}
       {%- import "util-traefik-rule-summary" -%}
       {%%
         // Bounds the work for one rule. Beyond it, the rule counts as served.

@@ -38,20 +38,20 @@ templateSnippets:
 
   util-traefik-publish-rules:
     template: |
-      {%- import "util-announce-route" -%}
-      {%- import "util-expressions" -%}
-      {%- import "util-host-tls-cells" -%}
+      {%- import "util-announce-route" for AnnounceRoute, PublishedRoute -%}
+      {%- import "util-expressions" for LiteralStart -%}
+      {%- import "util-host-tls-cells" for ProposePassthrough -%}
       {%- import "util-ingress-records" -%}
-      {%- import "util-publish" -%}
-      {%- import "util-route" -%}
-      {%- import "util-route-candidates" -%}
-      {%- import "util-route-draft" -%}
-      {%- import "util-route-filters" -%}
-      {%- import "util-route-owner" -%}
+      {%- import "util-publish" for MapEntry -%}
+      {%- import "util-route" for EncodeSharedRoute, Route -%}
+      {%- import "util-route-candidates" for Candidate, PublishCandidate -%}
+      {%- import "util-route-draft" for RouteDraft -%}
+      {%- import "util-route-filters" for Filter -%}
+      {%- import "util-route-owner" for OwnerID -%}
       {%- import "util-route-records" -%}
-      {%- import "util-traefik-matches" -%}
-      {%- import "util-traefik-outranked" -%}
-      {%- import "util-traefik-own-ports" -%}
+      {%- import "util-traefik-matches" for PathPattern, RuleMatch -%}
+      {%- import "util-traefik-outranked" for IsOutranked, PublishPrefix -%}
+      {%- import "util-traefik-own-ports" for OwnPorts, PortFlags -%}
       {%- import "util-traefik-records" -%}
       {%- import "util-traefik-rule-ranks" for PublishRankedRule -%}
       {%- import "util-traefik-rule-summary" -%}

@@ -6,7 +6,7 @@
 templateSnippets:
   util-traefik-shortcuts:
     template: |
-      {%- import "util-publish" -%}
+      {%- import "util-publish" for MapEntry -%}
       {%- import "util-traefik-rule-summary" -%}
       {%%
         // The rules that a path with some start may match. For each namespace, these are the position of its first rule
@@ -141,16 +141,16 @@ templateSnippets:
   features-520-traefik-lists:
     incremental:
       bindingsTemplate: |
-        {%- import "util-traefik-sources" -%}
+        {%- import "util-traefik-sources" for Sources -%}
         {{- Sources("ingresses", "IngressRoutes") -}}
       group: route-lists
       consumes: [routes]
       effects: [publishValue, recordEvent]
       runsWhenRejected: true
     template: |
-      {%- import "util-ingress-lists" -%}
-      {%- import "util-route-owner" -%}
-      {%- import "util-traefik-shortcuts" -%}
+      {%- import "util-ingress-lists" for BuildRouteLists -%}
+      {%- import "util-route-owner" for HasListRequest, OwnerID -%}
+      {%- import "util-traefik-shortcuts" for ListShortcuts -%}
       {%%-
         if owner := OwnerID(item.kind, item); HasListRequest(owner) {
           if source != "ingresses" {
@@ -162,7 +162,7 @@ templateSnippets:
 
   features-990-traefik-shortcuts:
     template: |
-      {%- import "util-register-map" -%}
+      {%- import "util-register-map" for RegisterMap -%}
       {%%
         for name in []string{"path-shortcuts.map", "path-versions.map"} {
           RegisterMap(name, incremental_ranked_text_fragment("route-lists", name), false)
@@ -174,8 +174,8 @@ templateSnippets:
   # Sets txn.haptic_port, and looks the request up in the shortcuts.
   frontend-before-routing-600-traefik:
     template: |
-      {% import "util-optional-maps" %}
-      {% import "util-traefik-own-ports" %}
+      {% import "util-optional-maps" for MapPath %}
+      {% import "util-traefik-own-ports" for OwnPorts %}
       {% version := "var(txn.host),map_str(" + MapPath("path-versions") + ")" %}
       {% key := version + ",concat(|,txn.haptic_port),concat(,txn.path,?)" %}
       {% id := key + ",map_beg(" + MapPath("path-shortcuts") + ")" %}

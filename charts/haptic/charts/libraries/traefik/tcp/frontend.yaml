@@ -2,11 +2,11 @@
 templateSnippets:
   frontends-310-traefik-tcp:
     template: |
-      {% import "util-default-certificate" %}
-      {% import "util-internal-socket" %}
-      {% import "util-register-map" %}
-      {% import "util-route-fields" %}
-      {% import "util-session-tickets" %}
+      {% import "util-default-certificate" for LoadDefaultCertificate %}
+      {% import "util-internal-socket" for InternalSocket %}
+      {% import "util-register-map" for RegisterMap %}
+      {% import "util-route-fields" for RouteFields %}
+      {% import "util-session-tickets" for WithTicketOption %}
       {% const name = "ssl-streams.map" -%}
       {% routes := RegisterMap(name, incremental_ranked_text_fragment("routes", name), false) %}
       {% planRegistry.MapFields(name, RouteFields()) %}

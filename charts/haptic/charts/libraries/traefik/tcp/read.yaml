@@ -3,16 +3,16 @@ templateSnippets:
   util-traefik-read-tcp:
     template: |
       {%- import "util-ingress-records" -%}
-      {%- import "util-names" -%}
-      {%- import "util-traefik-entry-points" -%}
-      {%- import "util-traefik-fields" -%}
-      {%- import "util-traefik-ingress-view" -%}
-      {%- import "util-traefik-own-ports" -%}
-      {%- import "util-traefik-parser" -%}
-      {%- import "util-traefik-read" -%}
+      {%- import "util-names" for IsHostname -%}
+      {%- import "util-traefik-entry-points" for PortsOf, SelectEntryPoints -%}
+      {%- import "util-traefik-fields" for ReportClosed -%}
+      {%- import "util-traefik-ingress-view" for IngressView, IsSelected -%}
+      {%- import "util-traefik-own-ports" for TCPPortsOf -%}
+      {%- import "util-traefik-parser" for GuessHosts, ParseRule -%}
+      {%- import "util-traefik-read" for ReportInvalidRule, UsesVersion2 -%}
       {%- import "util-traefik-records" -%}
-      {%- import "util-traefik-tls-options" -%}
-      {%- import "util-traefik-types" -%}
+      {%- import "util-traefik-tls-options" for OptionOfRoute, TLSOption -%}
+      {%- import "util-traefik-types" for CheckRuleTypes, CheckSpecTypes -%}
       {%%
         type StreamRule struct { Field string; Spec RuleSpec; Hosts []string; IsClosed bool }
         type StreamRoute struct { Object TraefikRoute; View IngressObject; Rules []StreamRule; Option TLSOption }

@@ -5,16 +5,16 @@ templateSnippets:
   route-inputs-830-traefik-tcp:
     incremental:
       bindingsTemplate: &streamRoutes |
-        {%- import "util-traefik-sources" -%}
+        {%- import "util-traefik-sources" for Sources -%}
         {{- Sources("IngressRouteTCPs") -}}
       group: route-inputs
       effects: [publishValue, recordEvent, registerFile]
       runsWhenRejected: true
     template: |
-      {%- import "util-names" -%}
-      {%- import "util-traefik-own-ports" -%}
-      {%- import "util-traefik-publish-view" -%}
-      {%- import "util-traefik-read-tcp" -%}
+      {%- import "util-names" for AgeRank -%}
+      {%- import "util-traefik-own-ports" for TCPPortsOf -%}
+      {%- import "util-traefik-publish-view" for PublishViewInputs -%}
+      {%- import "util-traefik-read-tcp" for ReadStreamRoute -%}
       {%%-
         if parsed := ReadStreamRoute(item); parsed.Rules {
           view, rank := parsed.View, AgeRank(item)
@@ -37,11 +37,11 @@ templateSnippets:
       effects: [publishValue, recordEvent, registerFile]
       runsWhenRejected: true
     template: |
-      {%- import "util-traefik-ingress-view" -%}
-      {%- import "util-traefik-publish-view" -%}
-      {%- import "util-traefik-read-tcp" -%}
-      {%- import "util-traefik-tcp" -%}
-      {%- import "util-traefik-tls-options" -%}
+      {%- import "util-traefik-ingress-view" for PublishKind -%}
+      {%- import "util-traefik-publish-view" for PublishViewCertificates -%}
+      {%- import "util-traefik-read-tcp" for ReadStreamRoute -%}
+      {%- import "util-traefik-tcp" for PublishStreamRule -%}
+      {%- import "util-traefik-tls-options" for WithTLSOption -%}
       {%%-
         if parsed := ReadStreamRoute(item); parsed.Rules {
           PublishKind(item)
@@ -55,34 +55,34 @@ templateSnippets:
 
   util-traefik-tcp:
     template: |
-      {%- import "ingress-backend" -%}
-      {%- import "ingress-reservations" -%}
-      {%- import "util-annotate-route" -%}
+      {%- import "ingress-backend" for BackendOptions -%}
+      {%- import "ingress-reservations" for IsReserved -%}
+      {%- import "util-annotate-route" for AnnotateRoute -%}
       {%- import "util-annotation-contexts" for NewRouteContext -%}
-      {%- import "util-announce-route" -%}
-      {%- import "util-host-tls-cells" -%}
+      {%- import "util-announce-route" for AnnounceRoute, PublishedRoute -%}
+      {%- import "util-host-tls-cells" for ProposePassthrough -%}
       {%- import "util-ingress-records" -%}
-      {%- import "util-internal-socket" -%}
-      {%- import "util-names" -%}
-      {%- import "util-permitted-backend" -%}
-      {%- import "util-publish" -%}
-      {%- import "util-read-annotations" -%}
-      {%- import "util-route" -%}
-      {%- import "util-route-draft" -%}
-      {%- import "util-route-filters" -%}
-      {%- import "util-route-owner" -%}
+      {%- import "util-internal-socket" for InternalSocket -%}
+      {%- import "util-names" for AgeRank, IsCIDR -%}
+      {%- import "util-permitted-backend" for UsePermittedService -%}
+      {%- import "util-publish" for MapEntry -%}
+      {%- import "util-read-annotations" for ReadLayers -%}
+      {%- import "util-route" for EncodeRoute, Route -%}
+      {%- import "util-route-draft" for RouteDraft -%}
+      {%- import "util-route-filters" for Filter -%}
+      {%- import "util-route-owner" for OwnerID -%}
       {%- import "util-route-records" -%}
-      {%- import "util-route-rules" -%}
-      {%- import "util-source-acl" -%}
-      {%- import "util-traefik-fields" -%}
-      {%- import "util-traefik-lookup" -%}
-      {%- import "util-traefik-own-ports" -%}
-      {%- import "util-traefik-publish-rules" -%}
-      {%- import "util-traefik-read-tcp" -%}
+      {%- import "util-route-rules" for Rule -%}
+      {%- import "util-source-acl" for SourceACL -%}
+      {%- import "util-traefik-fields" for CheckFields, ReportClosed -%}
+      {%- import "util-traefik-lookup" for LookUp -%}
+      {%- import "util-traefik-own-ports" for TCPPortsOf -%}
+      {%- import "util-traefik-publish-rules" for PriorityOf, TopPriority -%}
+      {%- import "util-traefik-read-tcp" for StreamRoute, StreamRule -%}
       {%- import "util-traefik-records" -%}
-      {%- import "util-traefik-services" -%}
-      {%- import "util-traefik-tls-flags" -%}
-      {%- import "util-traefik-types" -%}
+      {%- import "util-traefik-services" for InNamespace, PathTo, ServiceNamespace -%}
+      {%- import "util-traefik-tls-flags" for CheckStrictName -%}
+      {%- import "util-traefik-types" for CheckObjectTypes, CheckReferenceTypes -%}
       {%%
         // Returns the backend's rules for the allow lists of MiddlewareTCPs, and whether there is no other kind.
         var allowListRules = func(object TraefikRoute, rule StreamRule) ([]any, bool) {

@@ -4,21 +4,21 @@ templateSnippets:
     template: |
       {%- import "util-annotation-contexts" for IngressContext -%}
       {%- import "util-annotation-records" -%}
-      {%- import "util-ca-bundle" -%}
-      {%- import "util-ca-expiry" -%}
+      {%- import "util-ca-bundle" for CAMembers -%}
+      {%- import "util-ca-expiry" for CASource, SourceOfCAs, WarnOfCAs -%}
       {%- import "util-ingress-records" -%}
-      {%- import "util-names" -%}
+      {%- import "util-names" for AgeRank -%}
       {%- import "util-object-records" -%}
-      {%- import "util-publish-client-ca" -%}
-      {%- import "util-publish-tls-settings" -%}
-      {%- import "util-read-annotations" -%}
-      {%- import "util-traefik-fields" -%}
-      {%- import "util-traefik-lookup" -%}
-      {%- import "util-traefik-own-ports" -%}
+      {%- import "util-publish-client-ca" for PublishClientCA -%}
+      {%- import "util-publish-tls-settings" for PublishTLSSettings -%}
+      {%- import "util-read-annotations" for ReadAnnotations -%}
+      {%- import "util-traefik-fields" for CheckFields, ReportClosed, ReportIgnored -%}
+      {%- import "util-traefik-lookup" for LookUp -%}
+      {%- import "util-traefik-own-ports" for HasTLSPort -%}
       {%- import "util-traefik-records" -%}
-      {%- import "util-traefik-transports" -%}
-      {%- import "util-traefik-types" -%}
-      {%- import "util-traefik-watches" -%}
+      {%- import "util-traefik-transports" for ReadAuthorities -%}
+      {%- import "util-traefik-types" for CheckObjectTypes -%}
+      {%- import "util-traefik-watches" for TraefikObject -%}
       {%%
         type optionObject record { kind string; metadata ObjectMeta; spec optionSpec }
         type optionSpec record {

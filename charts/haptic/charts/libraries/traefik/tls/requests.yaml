@@ -5,10 +5,10 @@
 templateSnippets:
   util-traefik-tls-names:
     template: |
-      {%- import "util-certificates" -%}
+      {%- import "util-certificates" for CertificateNames, LoadCertificate -%}
       {%- import "util-ingress-records" -%}
-      {%- import "util-names" -%}
-      {%- import "util-publish" -%}
+      {%- import "util-names" for AgeRank, IsHostname -%}
+      {%- import "util-publish" for MapEntry -%}
       {%%
         // Lists the names in the certificates of an Ingress or an Ingress view, for sniStrict.
         var PublishTLSNames = func(ingress IngressObject) {
@@ -25,11 +25,11 @@ templateSnippets:
   util-traefik-tls-flags:
     template: |
       {%- import "util-object-records" -%}
-      {%- import "util-publish" -%}
-      {%- import "util-tls-wildcards" -%}
-      {%- import "util-traefik-differences" -%}
-      {%- import "util-traefik-own-ports" -%}
-      {%- import "util-traefik-tls-options" -%}
+      {%- import "util-publish" for MapEntry -%}
+      {%- import "util-tls-wildcards" for WildcardOf -%}
+      {%- import "util-traefik-differences" for IsAccepted, OrAccept -%}
+      {%- import "util-traefik-own-ports" for HasTLSPort -%}
+      {%- import "util-traefik-tls-options" for DefaultOption, TLSOption -%}
       {%%
         // The option's flags, with one for its ciphers, which are published under an id.
         var flagsOf = func(option TLSOption) []string {
@@ -87,7 +87,7 @@ templateSnippets:
 
   features-990-traefik-tls-names:
     template: |
-      {%- import "util-register-map" -%}
+      {%- import "util-register-map" for RegisterMap -%}
       {%%
         RegisterMap("tls-names.map", incremental_ranked_text_fragment("route-inputs", "tls-names.map"), false)
         planRegistry.MapFields("tls-names.map", map[string]any{"plain": true})
@@ -101,8 +101,8 @@ templateSnippets:
 
   traefik-handshake-acls:
     template: |
-      {% import "util-optional-maps" %}
-      {% import "util-traefik-differences" %}
+      {% import "util-optional-maps" for MapPath %}
+      {% import "util-traefik-differences" for IsAccepted %}
           # 16 is the number of the ALPN extension.
           acl haptic_offers_alpn ssl_fc_extlist_bin,be2dec(/,2) -m dir 16
           acl haptic_agreed_alpn ssl_fc_alpn -m len gt 0
@@ -116,8 +116,8 @@ templateSnippets:
   # Answers 421 if the connection does not meet the route's flags.
   frontend-filters-090-traefik-tls:
     template: |
-      {% import "util-optional-maps" %}
-      {% import "util-reason" %}
+      {% import "util-optional-maps" for MapPath %}
+      {% import "util-reason" for Reason %}
           # A TLSOption holds for a request even if its handshake had other settings.
           acl haptic_sni_is_host ssl_fc_sni,lower,strcmp(txn.host) eq 0
           acl haptic_other_tls ssl_fc_has_sni,not -m bool

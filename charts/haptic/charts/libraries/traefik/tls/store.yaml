@@ -4,8 +4,8 @@ templateSnippets:
   # Inherits: secret
   default-certificate-secret-500-traefik:
     template: |
-      {%- import "util-certificates" -%}
-      {%- import "util-traefik-watches" -%}
+      {%- import "util-certificates" for LoadCertificate -%}
+      {%- import "util-traefik-watches" for TraefikObject -%}
       {%%-
         if namespace := tostring(extraContext.traefik.tlsNamespace); namespace != "" {
           name := TraefikObject("TLSStores", namespace, "default").spec.defaultCertificate.secretName
@@ -32,15 +32,15 @@ templateSnippets:
 
   util-traefik-store-options:
     template: |
-      {%- import "util-certificates" -%}
-      {%- import "util-default-certificate" -%}
+      {%- import "util-certificates" for Certificate -%}
+      {%- import "util-default-certificate" for LoadDefaultCertificate -%}
       {%- import "util-host-tls" for CertificateOffer -%}
       {%- import "util-ingress-records" -%}
-      {%- import "util-names" -%}
-      {%- import "util-tls-hooks" -%}
-      {%- import "util-tls-offers" -%}
+      {%- import "util-names" for IsHostname -%}
+      {%- import "util-tls-hooks" for HookContext -%}
+      {%- import "util-tls-offers" for OfferedCertificates, SelectOffer, WildcardOffers -%}
       {%- import "util-tls-proposals" for Proposal, Propose -%}
-      {%- import "util-tls-wildcards" -%}
+      {%- import "util-tls-wildcards" for WildcardOf -%}
       {%%
         // Gives a host its TLSOption even if its certificate comes from the store, or is a default that lacks its name.
         var ProposeWithStore = func(ingress IngressObject, options IngressOptions, host string) {
@@ -62,16 +62,16 @@ templateSnippets:
   route-inputs-810-traefik-tls-defaults:
     incremental:
       bindingsTemplate: |
-        {%- import "util-traefik-sources" -%}
+        {%- import "util-traefik-sources" for Sources -%}
         {{- Sources("TLSStores", "TLSOptions") -}}
       group: route-inputs
       effects: [publishValue, recordEvent]
     template: |
-      {%- import "util-certificates" -%}
-      {%- import "util-publish-offers" -%}
-      {%- import "util-traefik-fields" -%}
-      {%- import "util-traefik-store" -%}
-      {%- import "util-traefik-tls-names" -%}
+      {%- import "util-certificates" for LoadCertificate -%}
+      {%- import "util-publish-offers" for PublishOffers -%}
+      {%- import "util-traefik-fields" for ReportIgnored -%}
+      {%- import "util-traefik-store" for IsOperatorsDefault, StoreView -%}
+      {%- import "util-traefik-tls-names" for PublishTLSNames -%}
       {%%-
         var object any = item
         if object.metadata.name == "default" and not IsOperatorsDefault(object) {
@@ -98,16 +98,16 @@ templateSnippets:
   routes-810-traefik-tls-store:
     incremental:
       bindingsTemplate: |
-        {%- import "util-traefik-sources" -%}
+        {%- import "util-traefik-sources" for Sources -%}
         {{- Sources("TLSStores") -}}
       group: routes
       consumes: [route-inputs]
       effects: [publishValue, recordEvent, registerFile]
     template: |
-      {%- import "ingress-certificates" -%}
-      {%- import "util-names" -%}
-      {%- import "util-traefik-ingress-view" -%}
-      {%- import "util-traefik-store" -%}
+      {%- import "ingress-certificates" for PublishCertificates -%}
+      {%- import "util-names" for AgeRank -%}
+      {%- import "util-traefik-ingress-view" for PublishKind -%}
+      {%- import "util-traefik-store" for IsOperatorsDefault, StoreView -%}
       {%%-
         if IsOperatorsDefault(item) {
           PublishKind(item)

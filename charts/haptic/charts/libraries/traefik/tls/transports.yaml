@@ -2,16 +2,16 @@
 templateSnippets:
   util-traefik-transports:
     template: |
-      {%- import "util-ca-bundle" -%}
-      {%- import "util-ca-expiry" -%}
-      {%- import "util-certificates" -%}
-      {%- import "util-names" -%}
+      {%- import "util-ca-bundle" for CABundle, RegisterCABundle -%}
+      {%- import "util-ca-expiry" for CASource, SourceOfCAs, WarnOfCAs -%}
+      {%- import "util-certificates" for LoadCertificate -%}
+      {%- import "util-names" for IsHostname, IsIP -%}
       {%- import "util-object-records" -%}
       {%- import "util-route-records" -%}
-      {%- import "util-serve-certificate" -%}
-      {%- import "util-traefik-fields" -%}
+      {%- import "util-serve-certificate" for RegisterCertificate -%}
+      {%- import "util-traefik-fields" for CheckFields, ReportIgnored -%}
       {%- import "util-traefik-records" -%}
-      {%- import "util-traefik-types" -%}
+      {%- import "util-traefik-types" for CheckObjectTypes -%}
       {%%
         // 24 days in milliseconds, close to HAProxy's limit.
         const longestTimeout = 24 * 24 * 3600 * 1000

@@ -4,18 +4,18 @@ templateSnippets:
   route-data-700-traefik-addresses:
     incremental: {mode: function, group: route-data, effects: [publishValue]}
     template: |
-      {%- import "util-address-lists" -%}
+      {%- import "util-address-lists" for AddressList -%}
       {%- shared.Return(AddressList(props.name, toStringSlice(props.networks))) -%}
 
   util-traefik-access:
     template: |
-      {%- import "util-names" -%}
+      {%- import "util-names" for IsCIDR, IsHostname -%}
       {%- import "util-object-records" -%}
-      {%- import "util-route-access" -%}
-      {%- import "util-route-credentials" -%}
-      {%- import "util-route-filters" -%}
-      {%- import "util-route-limits" -%}
-      {%- import "util-traefik-middleware" -%}
+      {%- import "util-route-access" for AllowStep, AuthorizeStep -%}
+      {%- import "util-route-credentials" for BasicAuthStep, CredentialList, RequestUserlist -%}
+      {%- import "util-route-filters" for Filter, IsModifiableHeader -%}
+      {%- import "util-route-limits" for Limit, LimitStep -%}
+      {%- import "util-traefik-middleware" for Invalid, Middleware, Unenforced, Unsupported -%}
       {%%
         type ipStrategy record { depth, excludedIPs any }
         type allowListSpec record { sourceRange []any; ipStrategy ipStrategy; rejectStatusCode int }

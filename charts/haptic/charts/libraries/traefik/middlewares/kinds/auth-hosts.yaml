@@ -3,8 +3,8 @@
 templateSnippets:
   util-traefik-resolving:
     template: |
-      {%- import "util-names" -%}
-      {%- import "util-own-ports" -%}
+      {%- import "util-names" for IsIPv4 -%}
+      {%- import "util-own-ports" for MayBePrivatePort -%}
       {%%
         // Before HAProxy 3.4, a new backend reloads anyway. A user's copy of these snippets may lack the Lua action.
         var ResolvesOnDemand = func() bool {
@@ -21,7 +21,7 @@ templateSnippets:
   util-traefik-auth-hosts:
     template: |
       {%- import "util-escape" for Quote -%}
-      {%- import "util-traefik-resolving" -%}
+      {%- import "util-traefik-resolving" for NeedsCompanion -%}
       {%%
         // The CAs that verify an auth service without tls.caSecret.
         var DefaultCAFile = func() string {
@@ -50,7 +50,7 @@ templateSnippets:
 
   resolver-users-700-traefik:
     template: |
-      {%- import "util-traefik-resolving" -%}
+      {%- import "util-traefik-resolving" for ResolvesOnDemand -%}
       {%- if extraContext.externalName.enabled and ResolvesOnDemand() %}traefik{% end -%}
 
   # A map in memory holds when DNS was last asked. Other requests do not wait for that answer, unless they have no
@@ -58,7 +58,7 @@ templateSnippets:
   # `haptic explain` drops the rules that name txn.haptic_dns_*.
   traefik-resolve-host:
     template: |
-      {%- import "util-dns-servers" -%}
+      {%- import "util-dns-servers" for MaxAddresses -%}
       {%%
         const host, isDue = "var(txn.haptic_dns_host)", "{ var(txn.haptic_dns_host) -m found }"
         const resolver = `haptic-dns,"${HAPTIC_RESOLVE_PREFER-ipv4}"`
@@ -78,12 +78,12 @@ templateSnippets:
   # Prints the backends that UseAuthHost has requested.
   backends-700-traefik-auth-hosts:
     template: |
-      {%- import "util-backend" -%}
+      {%- import "util-backend" for Backend, Profile -%}
       {%- import "util-dns" for NoAddress -%}
-      {%- import "util-dns-backend" -%}
-      {%- import "util-dns-servers" -%}
-      {%- import "util-names" -%}
-      {%- import "util-traefik-resolving" -%}
+      {%- import "util-dns-backend" for DNSBackend -%}
+      {%- import "util-dns-servers" for AddressServers -%}
+      {%- import "util-names" for IsIPv4 -%}
+      {%- import "util-traefik-resolving" for NeedsCompanion, ResolvesOnDemand -%}
       {%%-
         if not extraContext.externalName.enabled {
           return

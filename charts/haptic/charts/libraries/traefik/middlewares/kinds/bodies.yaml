@@ -2,8 +2,8 @@
 templateSnippets:
   util-traefik-bodies:
     template: |
-      {%- import "util-route-filters" -%}
-      {%- import "util-traefik-middleware" -%}
+      {%- import "util-route-filters" for Filter -%}
+      {%- import "util-traefik-middleware" for Middleware, Unenforced -%}
       {%%
         type bufferingSpec record { maxRequestBodyBytes, maxResponseBodyBytes int }
 

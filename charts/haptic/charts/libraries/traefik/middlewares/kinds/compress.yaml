@@ -5,7 +5,7 @@
 templateSnippets:
   util-traefik-compress:
     template: |
-      {%- import "util-traefik-middleware" -%}
+      {%- import "util-traefik-middleware" for Ignore, Middleware -%}
       {%%
         type compressSpec record { excludedContentTypes, includedContentTypes, encodings []any }
 
@@ -42,7 +42,7 @@ templateSnippets:
 
   util-traefik-compression:
     template: |
-      {%- import "util-compression" -%}
+      {%- import "util-compression" for CompressionLines -%}
       {%- import "util-route-records" -%}
       {%%
         // Makes the backend with these options compress the media types, unless it has settings of its own for that.
@@ -71,10 +71,10 @@ templateSnippets:
   # Declares the usual profiles in advance, so that their first use needs no reload.
   features-130-traefik-compression-profiles:
     template: |
-      {%- import "util-backend" -%}
-      {%- import "util-backend-protocols" -%}
-      {%- import "util-traefik-compress" -%}
-      {%- import "util-traefik-compression" -%}
+      {%- import "util-backend" for Profile -%}
+      {%- import "util-backend-protocols" for HTTP2Rules -%}
+      {%- import "util-traefik-compress" for TextTypes -%}
+      {%- import "util-traefik-compression" for Compress -%}
       {%%-
         if not capabilities.supports_dynamic_backends {
           return

@@ -6,9 +6,9 @@ templateSnippets:
 
   util-traefik-errors:
     template: |
-      {%- import "util-route-filters" -%}
-      {%- import "util-permitted-backend" -%}
-      {%- import "util-traefik-middleware" -%}
+      {%- import "util-route-filters" for Filter -%}
+      {%- import "util-permitted-backend" for UsePermittedService -%}
+      {%- import "util-traefik-middleware" for Ignore, Invalid, Middleware, Unsupported -%}
       {%%
         // The error statuses in a text such as 404 or 500-599.
         var readRange = func(middleware Middleware, field string, text string) []string {

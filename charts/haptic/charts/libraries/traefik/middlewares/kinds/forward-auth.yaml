@@ -2,18 +2,18 @@
 templateSnippets:
   util-traefik-forward-auth:
     template: |
-      {%- import "util-annotation-urls" -%}
-      {%- import "util-ca-bundle" -%}
-      {%- import "util-ca-expiry" -%}
-      {%- import "util-names" -%}
-      {%- import "util-route-access" -%}
-      {%- import "util-route-filters" -%}
-      {%- import "util-service-backend" -%}
-      {%- import "util-service-names" -%}
+      {%- import "util-annotation-urls" for ParseURL, URL -%}
+      {%- import "util-ca-bundle" for RegisterCABundle -%}
+      {%- import "util-ca-expiry" for CASource, WarnOfCAs -%}
+      {%- import "util-names" for IsHostname -%}
+      {%- import "util-route-access" for AuthorizeStep -%}
+      {%- import "util-route-filters" for Filter -%}
+      {%- import "util-service-backend" for UseService -%}
+      {%- import "util-service-names" for ServiceName -%}
       {%- import "util-services" for IsExternalHost -%}
-      {%- import "util-traefik-auth-hosts" -%}
-      {%- import "util-traefik-middleware" -%}
-      {%- import "util-url-services" -%}
+      {%- import "util-traefik-auth-hosts" for DefaultCAFile, UseAuthHost -%}
+      {%- import "util-traefik-middleware" for Invalid, Middleware, Unsupported -%}
+      {%- import "util-url-services" for ServiceOfURL -%}
       {%%
         type forwardAuthSpec record {
           address, authSigninURL string

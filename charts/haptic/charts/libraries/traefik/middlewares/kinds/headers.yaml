@@ -9,10 +9,10 @@ templateSnippets:
 
   util-traefik-headers:
     template: |
-      {%- import "util-expressions" -%}
-      {%- import "util-route-filters" -%}
-      {%- import "util-traefik-middleware" -%}
-      {%- import "util-traefik-middleware-fields" -%}
+      {%- import "util-expressions" for ExpressionError, ToPCRE -%}
+      {%- import "util-route-filters" for Filter, IsModifiableHeader -%}
+      {%- import "util-traefik-middleware" for Middleware, ResponseHeader, Unsupported -%}
+      {%- import "util-traefik-middleware-fields" for OneLine -%}
       {%%
         // A text is `any`, because it may be written as a number or a bool.
         type headersSpec record {

@@ -4,10 +4,10 @@ templateSnippets:
   route-data-710-traefik-passwords:
     incremental: {mode: function, group: route-data, effects: [publishValue]}
     template: |
-      {%- import "util-password-hashes" -%}
-      {%- import "util-read-secret" -%}
-      {%- import "util-readable" -%}
-      {%- import "util-route-credentials" -%}
+      {%- import "util-password-hashes" for ReadHtpasswd -%}
+      {%- import "util-read-secret" for ReadSecret -%}
+      {%- import "util-readable" for CurrentObject, ReadProblem -%}
+      {%- import "util-route-credentials" for PublishPasswords -%}
       {%%-
         key, secret := props.namespace + "/" + props.name, CurrentObject("secrets", props.namespace, props.name)
         data, users, problem := ReadSecret(key), map[string]string{}, ""

@@ -2,9 +2,9 @@
 templateSnippets:
   util-traefik-paths:
     template: |
-      {%- import "util-expressions" -%}
-      {%- import "util-route-filters" -%}
-      {%- import "util-traefik-middleware" -%}
+      {%- import "util-expressions" for ExpressionError, ToPCRE -%}
+      {%- import "util-route-filters" for Filter -%}
+      {%- import "util-traefik-middleware" for Invalid, Middleware, Unsupported -%}
       {%%
         // HAProxy reports nine groups, and middleware-paths.lua needs one for itself.
         const maxGroups = 8
