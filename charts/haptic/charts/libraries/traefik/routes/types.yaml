@@ -150,8 +150,8 @@ templateSnippets:
         var CheckRuleTypes = func(object KubeObject, field string, written RuleSpec) (RuleSpec, bool) {
           types := map[string]string{"middlewares": objectList, "priority": aNumber, "services": objectList}
           rule, isValid := checkTypes(object, field, written, types)
-          types = map[string]string{"name": aScalar, "namespace": aScalar}
-          for list in []string{"middlewares", "services"} {
+          for list, expected := range (map[string]string{"middlewares": aScalar, "services": aText}) {
+            types = map[string]string{"name": expected, "namespace": expected}
             for i, reference := range toSlice(rule[list]) {
               if _, isNamed := checkTypes(object, field + "." + list + "[" + i + "]", reference, types); not isNamed {
                 rule, isValid = merge(rule, map[string]any{list: nil}), false
