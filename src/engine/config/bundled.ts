@@ -158,8 +158,9 @@ function removeDescriptions(context: DescribedContext): void {
 export function toInstalledSpec(spec: JsonMap): JsonMap {
   const installed = structuredClone(spec) as DescribedSpec;
   for (const snippet of Object.values(installed.templateSnippets ?? {})) {
-    if (snippet.template !== undefined)
+    if (snippet.template !== undefined) {
       snippet.template = withoutIndentation(withoutTemplateComments(snippet.template));
+    }
   }
   removeDescriptions(installed.templatingSettings?.extraContext ?? {});
   return installed;
