@@ -100,7 +100,7 @@ for (const [name, count] of sampled(WITH_CERTIFICATES, 3)) {
 }
 
 test("an Ingress with more paths than its budget allows closes them all, and no others", async () => {
-  const count = isFullTier ? 45_000 : 7000;
+  const count = isFullTier ? 45_000 : 8500;
   const libraries = librariesFor({}).put(withPaths(count), ingress("open", { "shop.test/": "web" }));
   await withProxy(libraries, ["big: closed form"], (proxy) =>
     assertRoutes(proxy, { "shop.test/p0": 503, [`shop.test/p${count - 1}/x`]: 503, [`shop.test/p${count}`]: "web" }),
@@ -175,7 +175,7 @@ test("an edit that exceeds the budget leaves the earlier revision, and costs not
   const libraries = librariesFor({}).put(withPaths(1));
   const inputs = isolationOf(libraries);
   await inputs.render(signal);
-  libraries.put(withPaths(7000));
+  libraries.put(withPaths(8500));
   const once = await countSteps(() => inputs.render(signal));
   assert.equal(quarantineOf(inputs), ["big: last accepted revision"]);
 
@@ -193,7 +193,7 @@ test("an edit that exceeds the budget leaves the earlier revision, and costs not
 });
 
 test("an object that an earlier release left out is closed after the upgrade", async () => {
-  const libraries = librariesFor({}).put(withPaths(7000));
+  const libraries = librariesFor({}).put(withPaths(8500));
   const before = isolationOf(libraries);
   await before.render(signal);
   const after = isolationOf(libraries);
