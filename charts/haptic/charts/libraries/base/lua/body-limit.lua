@@ -37,11 +37,15 @@ function Counter:http_payload(txn, message)
     if self.has_request_ended then filter.unregister_data_filter(self, message.channel) end
     return
   end
+  -- HAProxy calls the filter once more, and a second response would crash HAProxy 3.5.
+  if self.is_aborted then return 0 end
   -- Only the last part is copied, because its length includes trailers and the mark that ends them.
   self.bytes = self.bytes + (message:eom() and #(message:body() or "") or message:input())
   if self.bytes <= txn:get_var("txn.body_limit") then return end
   -- This aborts the request to the pod. It is safe because the hop's frontend runs no Lua for responses.
-  if self.is_answered then txn:done() else txn:done(REJECTION) end
+  -- Without pcall, it would not return, and HAProxy would try to forward the data that it has just erased.
+  self.is_aborted = true
+  pcall(txn.done, txn, not self.is_answered and REJECTION or nil)
   return 0
 end
 
