@@ -2,7 +2,7 @@
 -- the buffer until the page has ended, because HAProxy calls a filter only while there is data.
 
 local R = Routes
-local PIECE_BYTES = 4096
+local PIECE_BYTES, PIECES_AHEAD = 4096, 64
 local MAX_POLL_MILLISECONDS, NEVER = 100, 1 << 30
 
 -- Actions and filters share no private data. The transaction's keeps an entry alive.
@@ -38,15 +38,25 @@ function Page:http_headers(txn, message)
   filter.register_data_filter(self, message.channel)
 end
 
--- Returns false while the Service has sent nothing new. A filter must not yield, so the read waits in a coroutine.
+-- Returns a list that a task fills with the body's next pieces, because a filter must not wait. "" marks the end.
+local function read_ahead(body)
+  local pieces = {}
+  core.register_task(function()
+    repeat
+      local succeeded, piece = pcall(body.read, body)
+      -- A page that breaks off ends there. HAProxy closes the connection if it had announced a greater length.
+      table.insert(pieces, succeeded and piece or "")
+    until pieces[#pieces] == "" or #pieces == PIECES_AHEAD
+  end)
+  return pieces
+end
+
+-- Returns false while the Service has sent nothing new.
 function Page:refill()
-  self.reader = self.reader or coroutine.create(function() return self.rest:read() end)
-  -- An argument would land on the stack of the suspended Socket.receive, and crash HAProxy.
-  local succeeded, piece = coroutine.resume(self.reader)
-  if coroutine.status(self.reader) ~= "dead" then return false end
-  -- A page that breaks off ends there. HAProxy closes the connection if it had announced a greater length.
-  piece = succeeded and piece or ""
-  self.reader, self.text, self.position = nil, self.text:sub(self.position) .. piece, 1
+  if not self.pieces or self.taken == PIECES_AHEAD then self.pieces, self.taken = read_ahead(self.rest), 0 end
+  local piece = self.pieces[self.taken + 1]
+  if not piece then return false end
+  self.taken, self.text, self.position = self.taken + 1, self.text:sub(self.position) .. piece, 1
   if piece == "" then self:close() end
   return true
 end
