@@ -47,7 +47,10 @@ export interface IsolatedConfig {
 }
 
 export const PROBE_FILE = "explain-probe.lua";
-export const STUB_SOCKET = "stub.sock";
+export const STUB_SOCKET = "worker.stub";
+/** The address of the socket `worker.NAME`. It is absolute, because HAProxy 3.5 leaves its directory after the start. */
+export const internalAddress = (name: string): string => `"unix@\${HAPTIC_WORKER_SOCKET}.${name}"`;
+export const STUB_ADDRESS: string = internalAddress("stub");
 /** The stub backend's response headers, which echo the request. They avoid the `x-` prefix, which routes may remove. */
 export const STUB_HEADERS = { target: "haptic-explain-target", host: "haptic-explain-host" } as const;
 
@@ -110,6 +113,9 @@ const GLOBAL = `global
   nbthread 1
   maxconn 256
   ocsp-update.disable on
+  .if version_atleast(3.5)
+  chroot /
+  .endif
 `;
 
 /** Has the Gateways' ports that lack a valid listener. */
@@ -119,7 +125,7 @@ const OPTIONAL_PROXY_FRONTEND = "haptic-optional-proxy-";
 const CLIENT_PORT = /(?::|\}\.pp)(\d+)$/;
 const OFFLOADED = /\bname (offload|haptic-offload-\d+)( |$)/;
 const PROXIES = new Set(["defaults", "frontend", "backend", "listen"]);
-const PASSIVE_SECTIONS = new Set(["userlist", "http-errors", "cache", "crt-store", "fcgi-app"]);
+const PASSIVE_SECTIONS = new Set(["userlist", "http-errors", "cache", "crt-store", "fcgi-app", "http-hardening"]);
 const KEPT_GLOBALS = /^(tune\.|ssl-default-|h[12]-|expose-|set-var|(crt|ca|key)-base$|(pre)?setenv$)/;
 /** Directives that reach other hosts, run programs or change what is logged. */
 const DROPPED = new RegExp(
@@ -293,7 +299,7 @@ class Rewriter {
       section.protocol ??= protocolOf(allOptions);
       section.verifiesServers ??= allOptions.join(" ").includes("verify required");
     }
-    return `server ${name} unix@${STUB_SOCKET} ${kept.join(" ")}`;
+    return `server ${name} ${STUB_ADDRESS} ${kept.join(" ")}`;
   }
 }
 

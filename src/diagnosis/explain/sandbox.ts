@@ -15,7 +15,7 @@ import { claimScratch, haproxyEnvironment, parseCheckResult } from "../../adapte
 import { joinBlocks, type RenderPlan } from "../../engine/plan/index.ts";
 import { Connection, type Probe, type Response } from "./connection.ts";
 import { type Bind, isolateConfig, type IsolatedConfig, PROBE_FILE, STUB_HEADERS, STUB_SOCKET } from "./isolate.ts";
-import { type VARIABLES, withoutNativeRules } from "./isolate.ts";
+import { internalAddress, STUB_ADDRESS, type VARIABLES, withoutNativeRules } from "./isolate.ts";
 import { type Certificate, replaceKeys } from "./keys.ts";
 import { findForeignScripts, PROBE } from "./lua.ts";
 import { RELAY_PREFIX } from "../route-table/maps/route-data.ts";
@@ -74,13 +74,15 @@ export interface Instruments {
 
 /** Tells `Instruments.pods` the backend's name, its server and tunnel timeouts, and the route's flags. */
 export const BACKEND_HEADER = "haptic-explain-backend";
-const PODS_SOCKET = "pods.sock";
+const PODS_SOCKET = "worker.pods";
 const ADMIN_SOCKET = "admin.sock";
 
 function withPods(config: string): string {
   const rule = `http-request set-header ${BACKEND_HEADER} "%[be_name] %[cur_server_timeout] %[cur_tunnel_timeout] %[var(txn.route_flags)]"`;
   const admin = `global\n  stats socket unix@${ADMIN_SOCKET} level admin\n`;
-  return admin + config.replaceAll(new RegExp(`^(server \\S+ unix@)${STUB_SOCKET}`, "gm"), `${rule}\n$1${PODS_SOCKET}`);
+  const redirect = (line: string, server: string, address: string): string =>
+    address === STUB_ADDRESS ? `${rule}\n${server} ${internalAddress("pods")}` : line;
+  return admin + config.replaceAll(/^(server \S+) (\S+)/gm, redirect);
 }
 
 const LOG_TIMEOUT_MS = 5_000;

@@ -18,6 +18,7 @@ const SINCE: Readonly<Record<string, string>> = {
   supports_compression_min_size: "3.2",
   supports_automatic_sni: "3.3",
   supports_captured_version: "3.4",
+  supports_http_hardening: "3.5",
   supports_ssl_ca_files: "3.2",
   supports_ssl_crl_files: "3.2",
   supports_acme_providers: "3.2",

@@ -9,6 +9,7 @@ type Settings = Readonly<Record<string, unknown>>;
 
 /** For each HAProxy version, newest first, a capability that first appeared in it. */
 const SERIES = [
+  ["supports_http_hardening", "3.5"],
   ["supports_dynamic_backends", "3.4"],
   ["supports_automatic_sni", "3.3"],
   ["supports_crt_list", "3.2"],

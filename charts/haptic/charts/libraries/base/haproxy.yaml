@@ -89,6 +89,24 @@ templateSnippets:
           hard-stop-after {{ extraContext.hardStopAfter }}
           mworker-max-reloads {{ extraContext.maxReloads }}
 
+  # HAProxy 3.5 would move into an empty folder, where it reaches neither its internal sockets nor its state files.
+  global-settings-101-no-chroot:
+    template: |2
+          .if version_atleast(3.5)
+          chroot /
+          .endif
+
+  # An .if around a section would keep the checks from skipping unchanged certificates.
+  global-top-050-http-hardening:
+    template: |
+      {% if capabilities.supports_http_hardening %}
+
+      # Routes decide about header names with underscores, also for clients with public addresses.
+      http-hardening untrusted
+          delete-underscore-in-header-name off
+          delete-underscore-in-trailer-name off
+      {% end %}
+
   defaults-settings-300-timeouts:
     template: |
       {% for name, value := range extraContext.timeouts %}

@@ -13,6 +13,7 @@ export const SETTINGS: readonly Provided[] = [
       "- From HAProxy 3.2: `supports_acme_providers`, `supports_compression_min_size`, `supports_crt_list`, `supports_line_feeds_in_formats`, `supports_log_profiles`, `supports_ssl_ca_files`, `supports_ssl_crl_files`, `supports_table_increment`",
       "- From HAProxy 3.3: `supports_automatic_sni`",
       "- From HAProxy 3.4: `supports_captured_version`, `supports_dynamic_backends`, `supports_runtime_jwt_keys`",
+      "- From HAProxy 3.5: `supports_http_hardening`",
     ].join("\n"),
     examples: [["{{ capabilities.supports_crt_list }} {{ capabilities.supports_magic }}", "true false\n"]],
   },
