@@ -70,7 +70,7 @@ templateSnippets:
             }
             sets := map[string]any{"extraObjects": append(toSlice(values.extraObjects), ingress), Context + "annotations.defaultBackendService": value}
             set(flag, sets, "Keep the Service " + value + " when you uninstall " + profile.name + ".", false)
-          } else {
+          } else if isOff := value == "false" and regex_search(flag, `^(en|dis)able-`); not isOff {
             leaveUnread(controller.kind, controller.object, "--" + dig_string(controller, flag, "flagNames", flag))
           }
         }

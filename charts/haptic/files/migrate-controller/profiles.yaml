@@ -5,6 +5,7 @@
 #   settings       the key of the library's settings in extraContext, and its name in the Helm values
 #   flags          the names of ingress-nginx's flags for its own
 #   httpPort       the container's HTTP port
+#   adminPort      the Service's port for the controller's metrics and profiler
 #   harmlessFlags  untranslated flags that concern only its own process
 # The keys of each ConfigMap are in ../migrate-nginx/keys.yaml and ../migrate-haproxy/keys.yaml.
 templatingSettings:
@@ -20,7 +21,7 @@ templatingSettings:
           settings: nginxIngress
           defaultFlags: {ingress-class: nginx}
           httpPort: "80"
-          harmlessFlags: '^(election-.*|publish-.*|validating-webhook.*|.*metrics.*|healthz-.*|health-check-timeout|profil.*|v|log.*|maxmind-.*|kubeconfig|apiserver-host|.*-buckets|bucket-factor|monitor-max-batch-size|(http|https|status|stream|default-server|ssl-passthrough-proxy)-port|update-status.*|report-.*|sync-.*|.*-grace-period|ingress-class-by-name|enable-ssl-passthrough|enable-annotation-validation|disable-(leader-election|sync-events|full-test))$'
+          harmlessFlags: '^(election-.*|publish-.*|validating-webhook.*|.*metrics.*|healthz-.*|health-check-timeout|profil.*|v|log.*|internal-logger-address|dynamic-configuration-retries|maxmind-.*|kubeconfig|apiserver-host|.*-buckets|bucket-factor|monitor-max-batch-size|(http|https|status|stream|default-server|ssl-passthrough-proxy)-port|update-status.*|report-.*|sync-.*|.*-grace-period|ingress-class-by-name|enable-ssl-passthrough|enable-annotation-validation|disable-(leader-election|sync-events|full-test))$'
         haproxytech:
           name: the HAProxy Kubernetes Ingress Controller
           image: '(haproxy|hapee).*/kubernetes-ingress([:@]|$)'
@@ -38,6 +39,7 @@ templatingSettings:
             configmap-patternfiles: patternfiles-configmap
             configmap-errorfiles: errorfiles-configmap
           httpPort: "8080"
+          adminPort: "6060"
           harmlessFlags: '^(log|pprof|prometheus|publish-service|.*-bind-(port|thread)|(controller|localpeer|quic-announce)-port|.*sync-period|channel-size|with-.*|(config|runtime)-dir|program|disable-(quic|ingress-status-update|writing-only-if-reload))$'
         haproxy-ingress:
           name: HAProxy Ingress

@@ -199,6 +199,12 @@ templateSnippets:
             skipped("Service", service, key + ".nodePort", "unverified", message, false)
           }
         }
+        // Such a port reports on the old controller, and leads to no route.
+        isOwnPort := func(port any) bool {
+          names := []string{tostring(port.name), tostring(port.targetPort)}
+          isAdmin := profile.adminPort and tostring(port.port) == profile.adminPort
+          return isAdmin or names contains "traefik" or regex_search(names[0], `metrics|prometheus|stat|healthz|webhook`)
+        }
         tcpServices := to_str_map(dig(ConfigMapNamed(flags["tcp-services-configmap"]), "data"))
         for port in toSlice(spec.ports) | reject(each => isCopied[tostring(each.port)] or each.protocol == "UDP") {
           name := tostring(fallback(port.name, port.port))
@@ -209,7 +215,7 @@ templateSnippets:
             // The chart needs one of these two.
             sets := map[string]any{prefix + "http.enabled": true, prefix + "http.port": toint(port.port), prefix + "http.targetPort": target}
             translated("Service", service, "spec.ports." + name, sets, "", true)
-          } else if tcpServices not contains tostring(port.port) and not regex_search(name, `metrics|stat|^traefik$|webhook`) {
+          } else if tcpServices not contains tostring(port.port) and not isOwnPort(port) {
             leaveUnread("Service", service, "spec.ports." + name)
           }
         }

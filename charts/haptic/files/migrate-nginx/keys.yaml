@@ -62,8 +62,10 @@ templatingSettings:
 
           # Keys that change no response, as regular expressions with the reason.
           harmlessKeys:
-            '^(log-format-.*|(http-|stream-)?access-log-.*|error-log-.*|skip-access-log-urls)$': The access log is JSON on stdout. Add fields with extraContext.accessLog.fields.
+            '^(log-format-.*|(http-|stream-)?access-log-.*|error-log-.*|skip-access-log-urls|disable-stream-access-log|debug-connections)$': The access log is JSON on stdout. Add fields with extraContext.accessLog.fields.
             '^(enable-(opentelemetry|opentracing|syslog|access-log-for-default-backend|auth-access-log)|(opentelemetry|opentracing|otlp|otel|zipkin|jaeger|datadog|syslog)-.*)$': Logs and traces have settings of their own.
+            '^(nginx-status-.*|enable-vts-status|vts-.*)$': The statistics are on a port of the pods that the Service does not publish.
+            '^(use-geoip2?|geoip2-.*)$': This only defines variables. A snippet or header that uses one is reported.
             '^(annotations-risk-level|annotation-value-word-blocklist)$': Snippets are translated, so no tenant text reaches the configuration.
             '^strict-validate-path-type$': Admission accepts Exact and Prefix paths with special characters. No path can change the configuration.
             '^(worker-.*|max-worker-.*|.*hash-(max|bucket)-size|upstream-keepalive-.*|keep-alive-requests|reuse-port|enable-multi-accept|lua-shared-dicts)$': This tunes NGINX itself.
