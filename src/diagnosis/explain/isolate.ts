@@ -125,7 +125,7 @@ const OPTIONAL_PROXY_FRONTEND = "haptic-optional-proxy-";
 const CLIENT_PORT = /(?::|\}\.pp)(\d+)$/;
 const OFFLOADED = /\bname (offload|haptic-offload-\d+)( |$)/;
 const PROXIES = new Set(["defaults", "frontend", "backend", "listen"]);
-const PASSIVE_SECTIONS = new Set(["userlist", "http-errors", "cache", "crt-store", "fcgi-app", "http-hardening"]);
+const PASSIVE_SECTIONS = new Set(["userlist", "http-errors", "cache", "crt-store", "fcgi-app"]);
 const KEPT_GLOBALS = /^(tune\.|ssl-default-|h[12]-|expose-|set-var|(crt|ca|key)-base$|(pre)?setenv$)/;
 /** Directives that reach other hosts, run programs or change what is logged. */
 const DROPPED = new RegExp(
@@ -159,6 +159,8 @@ const SOCKET_OPTIONS: Options = {
   mss: 1,
   thread: 1,
   shards: 1,
+  // Its section is dropped, so that an older HAProxy can explain what was rendered for 3.5.
+  "http-hardening": 1,
 };
 
 function partition(words: readonly string[], options: Options): { listed: string[]; others: string[] } {
