@@ -45,7 +45,7 @@ function Counter:http_payload(txn, message)
   -- This aborts the request to the pod. It is safe because the hop's frontend runs no Lua for responses.
   -- Without pcall, it would not return, and HAProxy would try to forward the data that it has just erased.
   self.is_aborted = true
-  pcall(txn.done, txn, not self.is_answered and REJECTION or nil)
+  pcall(function() txn:done(not self.is_answered and REJECTION or nil) end)
   return 0
 end
 
