@@ -13,7 +13,8 @@ const BUNDLES = "ClusterTrustBundle";
 const ROUTABILITY = ["GatewayAddressRoutability", "GatewayAddressRoutabilityCluster"];
 const FILTERS = "GatewayListenerFilters";
 const PRECEDENCE = "GatewayRouteHostnameIntersectionPrecedence";
-const ALL = [BUNDLES, ...ROUTABILITY, FILTERS, PRECEDENCE];
+const AUTH = ["HTTPRouteExternalAuth", "HTTPRouteExternalAuthForwardBody", "HTTPRouteExternalAuthHTTP"];
+const ALL = [BUNDLES, ...ROUTABILITY, FILTERS, PRECEDENCE, ...AUTH];
 
 const SETTINGS = {
   "the defaults": {},
@@ -31,8 +32,8 @@ for (const [version, channel, settings, expected] of [
   ["1.6.3", "experimental", "both opt-ins", []],
   ["1.7.1", "standard", "both opt-ins", [BUNDLES, PRECEDENCE]],
   ["1.7.1", "experimental", "both opt-ins", ALL],
-  ["1.7.1", "experimental", "the defaults", [...ROUTABILITY, FILTERS]],
-  ["1.7.1", "experimental", "no Services", [FILTERS]],
+  ["1.7.1", "experimental", "the defaults", [...ROUTABILITY, FILTERS, ...AUTH]],
+  ["1.7.1", "experimental", "no Services", [FILTERS, ...AUTH]],
 ]) {
   test(`the features claimed with the ${channel} CRDs of ${version} and ${settings}`, async () => {
     const folder = join(goModule(`sigs.k8s.io/gateway-api@v${version}`), "config/crd", channel);
