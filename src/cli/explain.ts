@@ -33,7 +33,7 @@ export const command = defineCommand({
   epilog: "Exit codes: 0 explained, whatever the response; 1 invalid input or HAProxy did not start; 2 usage error.",
   async run(flags, [url]) {
     const probe = parseRequest(url!, flags);
-    const content = await loadContent(flags, { readRelease: fromCluster });
+    const content = await loadContent(flags, { command: "explain", readRelease: fromCluster });
     const notes = [...(content.notes ?? [])];
     const haproxy = await findHaproxy(flags.haproxy, { needsLua: loadsLua(content.loaded.spec) });
     const external = httpSources(flags.fetch, (note) => notes.push(note));

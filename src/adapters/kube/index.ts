@@ -2,7 +2,7 @@
 export type * from "./types.ts";
 export { createKubeClient, FIELD_MANAGER } from "./client.ts";
 export { directConnection, type KubeConnection } from "./connection/connection.ts";
-export { findConnection } from "./connection/find.ts";
+export { findConnection, isClusterConfigured } from "./connection/find.ts";
 export { selectProxy } from "./connection/proxy.ts";
 export { sleep, systemClock, type Clock } from "./clock.ts";
 export {

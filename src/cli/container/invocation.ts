@@ -24,7 +24,7 @@ const OFFLINE_FLAGS: Readonly<Record<string, readonly string[]>> = {
 
 function usesCluster({ names: [name = ""], command, given }: CommandLine): boolean {
   if (name === "diff") return given.has("cluster");
-  if (name === "explain" || name === "routes") return readsCluster((flag) => given.has(flag));
+  if (name === "explain" || name === "routes") return readsCluster(name, (flag) => given.has(flag));
   return "kubeconfig" in command.flags && !OFFLINE_FLAGS[name]?.some((flag) => given.has(flag));
 }
 

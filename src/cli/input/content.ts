@@ -21,6 +21,7 @@ export const contentFlags = {
 export type ContentFlags = FlagValues<typeof contentFlags>;
 
 interface Options<T> {
+  readonly command: "explain" | "routes";
   /** Reads a release for its operator. `cluster` selects the release's namespace. */
   readonly readRelease: (cluster: Cluster, configName: string | undefined) => Promise<T>;
   /** For files, also assumes the Secrets and auth Services that guards need. */
@@ -60,12 +61,14 @@ async function fromAnyCluster<T>(
 
 export async function loadContent<T>(flags: ContentFlags, options: Options<T>): Promise<Content | T> {
   const isGiven = (name: keyof ContentFlags): boolean => [flags[name] ?? []].flat().length > 0;
-  if (readsCluster(isGiven)) return withCluster(flags, (cluster) => fromAnyCluster(cluster, flags, options));
+  if (readsCluster(options.command, isGiven)) {
+    return withCluster(flags, (cluster) => fromAnyCluster(cluster, flags, options));
+  }
   if (CLUSTER_FLAGS.some(isGiven)) {
     throw new UsageError("-f and --library cannot be combined with the flags that select a cluster");
   }
   const content = await fromFiles(loadApplication(flags.file, flags), options.guardInputs);
   if (isGiven("file") || isGiven("library")) return content;
-  const note = "only the chart's objects are read; add your routes with -f, or from the cluster with -n";
+  const note = "only the chart's objects are read; add your routes with -f, or from a cluster with -n and a kubeconfig";
   return { ...content, notes: [note, ...(content.notes ?? [])] };
 }

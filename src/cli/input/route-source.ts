@@ -61,6 +61,6 @@ export async function loadRoutes(flags: RouteFlags): Promise<RouteInput> {
     // Only the flag narrows the list. The context's namespace must not hide routes from an audit.
     return { ...input, namespace: flags.namespace === cluster.namespace ? undefined : flags.namespace };
   };
-  const loaded = await loadContent(flags, { readRelease, guardInputs: true });
+  const loaded = await loadContent(flags, { command: "routes", readRelease, guardInputs: true });
   return "source" in loaded ? loaded : fromRender(loaded, flags);
 }

@@ -41,6 +41,21 @@ test("haptic test takes the classes from the platform's values, on both APIs, an
   }
 });
 
+test("with --values and -n, explain works without a cluster, and routes asks for one", async () => {
+  const flags = ["--values=platform.yaml", "-n", "dev", "--haproxy", testHaproxy("3.4")];
+  const env = { PATH: `${dirname(programPath("helm"))}:${process.env.PATH}`, KUBECONFIG: "absent" };
+  const explain = ["explain", request.url, "-o", "json", ...flags];
+  const { code, out, err } = await folder.haptic(explain, "", env);
+  assert.equal(code, 0, err);
+  const { status, basis, notes } = JSON.parse(out);
+  assert.deepEqual([status, basis.source], [404, "files"]);
+  assert.match(notes[0], /only the chart's objects are read/);
+  assert.match((await folder.haptic(["routes", ...flags], "", env)).err, /there is no kubeconfig absent/);
+
+  folder.write({ kubeconfig: "{apiVersion: v1, kind: Config}" });
+  assert.match((await folder.haptic(explain, "", { ...env, KUBECONFIG: "kubeconfig" })).err, /no current cluster/);
+});
+
 test("haptic test fails without a route, and without a selected test", async () => {
   const empty = await haptic("test absent.yaml", chart());
   assert.equal(empty.code, 1);
