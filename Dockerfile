@@ -61,7 +61,7 @@ RUN apt-get update -q && apt-get install -qy --no-install-recommends ca-certific
       install -D "$(command -v ${name#*/})" /usr/local/libexec/net-bind/$name \
       && setcap cap_net_bind_service=ep /usr/local/libexec/net-bind/$name || exit 1; \
     done
-ARG VERSION=0.8.0
+ARG VERSION=0.9.0
 ARG REVISION=unknown
 ARG CREATED=
 LABEL org.opencontainers.image.title="haptic" \

@@ -2,8 +2,8 @@ apiVersion: v2
 name: haptic
 description: Template-driven HAProxy ingress and gateway controller
 type: application
-version: 0.8.0
-appVersion: 0.8.0
+version: 0.9.0
+appVersion: 0.9.0
 # The agent is a native sidecar: a container of initContainers that keeps running.
 kubeVersion: ">=1.29.0-0"
 keywords: [haproxy, ingress, gateway, controller]

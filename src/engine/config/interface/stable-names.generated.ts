@@ -43,7 +43,7 @@ export const NAMES_BY_RELEASE: readonly Readonly<Record<string, string>>[] = [
     "snippet": "",
     "route-setting": "client-lists",
   },
-  { release: "next",
+  { release: "0.9.0",
     "snippet": "util-custom-route",
     "route-setting": "",
   },
