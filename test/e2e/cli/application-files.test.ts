@@ -42,9 +42,9 @@ test("haptic test takes the classes from the platform's values, on both APIs, an
 });
 
 test("with --values and -n, explain works without a cluster, and routes asks for one", async () => {
-  const flags = ["--values=platform.yaml", "-n", "dev", "--haproxy", testHaproxy("3.4")];
+  const flags = ["--values=platform.yaml", "-n", "dev"];
   const env = { PATH: `${dirname(programPath("helm"))}:${process.env.PATH}`, KUBECONFIG: "absent" };
-  const explain = ["explain", request.url, "-o", "json", ...flags];
+  const explain = ["explain", request.url, "-o", "json", "--haproxy", testHaproxy("3.4"), ...flags];
   const { code, out, err } = await folder.haptic(explain, "", env);
   assert.equal(code, 0, err);
   const { status, basis, notes } = JSON.parse(out);
