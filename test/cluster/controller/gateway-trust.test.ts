@@ -35,6 +35,14 @@ const objects = [
   }),
 ].map((object) => ({ ...object, metadata: { name: object.metadata.name, namespace: "default" } }));
 
+/** Kubernetes serves ClusterTrustBundles by default from 1.37. */
+const WITHOUT_BUNDLES = { KUBE_APISERVER_ARGS: "--runtime-config=certificates.k8s.io/v1/clustertrustbundles=false" };
+
+async function findBundleApiVersion(cluster) {
+  const stable = await cluster.admin.resources("certificates.k8s.io/v1");
+  return `certificates.k8s.io/${stable.some(({ kind }) => kind === "ClusterTrustBundle") ? "v1" : "v1beta1"}`;
+}
+
 async function withCluster(env, run) {
   const cluster = await new InProcessCluster().open(await startRealPlane("127.41.9.83", env));
   const proxy = await new FaultProxy(cluster.plane).start();
@@ -62,7 +70,7 @@ async function withCluster(env, run) {
 }
 
 test("without the ClusterTrustBundle API a reference is InvalidKind, and each address gets its type of Service", () =>
-  withCluster({}, async ({ list, waitForEvent }) => {
+  withCluster(WITHOUT_BUNDLES, async ({ list, waitForEvent }) => {
     await waitForEvent("InvalidKind");
     await eventually(
       "both Services exist",
@@ -80,7 +88,7 @@ test("the status reports routability and a later ClusterTrustBundle, which a den
     await waitForEvent("InvalidCACertificateRef");
     const { ca } = await issue(["web.test"]);
     await cluster.apply({
-      apiVersion: "certificates.k8s.io/v1beta1",
+      apiVersion: await findBundleApiVersion(cluster),
       kind: "ClusterTrustBundle",
       metadata: { name: "pods" },
       spec: { trustBundle: ca },
