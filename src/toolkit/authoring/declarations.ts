@@ -174,12 +174,25 @@ class OutlineReader implements Outline {
   /** `value` is the index of the first value, or of `range` or `in`. */
   #declareValues(names: readonly number[], value: number | undefined, type?: string): void {
     const isLoop = value !== undefined && ["range", "in"].includes(this.#word(value));
-    const valueAt = value && this.#tokens[isLoop || this.#word(value) === "&" ? value + 1 : value]?.at;
-    for (const index of names) {
-      const hasValue = value !== undefined && index === names.at(isLoop ? -1 : 0);
-      const details = hasValue && this.#word(value) === "func" ? this.#describeFunction(value + 1) : {};
-      this.declarations.push(this.#create(index, { type, valueAt: hasValue ? valueAt : undefined, ...details }));
+    const values = value === undefined ? [] : this.#listValues(isLoop ? value + 1 : value, isLoop ? 1 : names.length);
+    for (const [position, index] of names.entries()) {
+      // In a loop, the last name gets the items.
+      const first = values[isLoop ? names.length - 1 - position : position];
+      const valueAt = first && this.#tokens[this.#word(first) === "&" ? first + 1 : first]?.at;
+      const details = first && this.#word(first) === "func" ? this.#describeFunction(first + 1) : {};
+      this.declarations.push(this.#create(index, { type, valueAt, ...details }));
     }
+  }
+
+  /** The index of the first token of each expression in `x, y, z`, for at most `count` of them. */
+  #listValues(first: number, count: number): number[] {
+    const indexes = [first];
+    while (indexes.length < count) {
+      const end = this.#find(indexes.at(-1)!, (token) => endsStatement(token) || token.text === ",");
+      if (this.#word(end) !== ",") break;
+      indexes.push(end + (this.#tokens[end + 1]?.kind === "newline" ? 2 : 1));
+    }
+    return indexes;
   }
 
   /** The indexes of the token after the parameters, and of the token after the result type. */

@@ -16,6 +16,8 @@ export interface Shape {
   readonly field: (name: string) => Shape | undefined;
   /** Absent if the entries may be incomplete. */
   readonly lacks?: (name: string) => boolean;
+  /** The name of the type, if it is a record. Users may add keys of their own to a record. */
+  readonly record?: string;
 }
 
 export interface Context {
@@ -108,21 +110,12 @@ function shapeOfSettings({ spec }: Loaded): Shape {
   return { entries: () => [...new Map(entries).values()], field: () => undefined };
 }
 
-/** The map `route` of a hook. The library's ReadView pairs each of its keys with a field of RouteDraft. */
-function shapeOfRoute(site: Site, { templates }: Context): Shape | undefined {
-  const draft = listExports(templates.resolve("/util-route-draft", site.template)).get("RouteDraft");
-  if (draft === undefined) return undefined;
-  const { template } = draft;
-  const entries = [...template.text.matchAll(/(\w+): [\w (]*view\.(\w+)/g)].flatMap(([, name, key = ""]) => {
-    const field = draft.declaration.fields?.find((each) => each.name === name);
-    return field ? describeBinding({ template, declaration: { ...field, name: key } }, site.template) : [];
-  });
-  return {
-    entries: () => entries,
-    field: () => undefined,
-    lacks: (name) => !entries.some(({ label }) => label === name),
-  };
+/** The same fields, of which none is reported as missing at any depth. */
+function asIncomplete(shape: Shape | undefined): Shape | undefined {
+  return shape && { entries: shape.entries, field: (name) => asIncomplete(shape.field(name)) };
 }
+
+const isKubernetesObject = (shape: Shape): boolean => shape.entries().some(({ label }) => label === "metadata");
 
 function shapeOfMembers(members: readonly Binding[], site: Site, context: Context, depth: number): Shape {
   return {
@@ -137,12 +130,41 @@ function shapeOfMembers(members: readonly Binding[], site: Site, context: Contex
 function shapeOfBinding(binding: Binding, site: Site, context: Context, depth: number): Shape | undefined {
   const { template, declaration } = binding;
   const members = declaration.fields?.map((field) => ({ template, declaration: field }));
-  if (members !== undefined) return shapeOfMembers(members, site, context, depth);
+  if (members !== undefined) {
+    const shape = shapeOfMembers(members, site, context, depth);
+    if (declaration.keyword !== "record") return shape;
+    // The record of a Kubernetes object declares only the fields that its library reads.
+    if (isKubernetesObject(shape)) return asIncomplete(shape);
+    const lacks = (name: string): boolean => !members.some((member) => member.declaration.name === name);
+    return { ...shape, lacks, record: declaration.name };
+  }
   const { type, valueAt, at } = declaration;
   const value = valueAt === undefined ? undefined : matchAt(new RegExp(CHAIN, "y"), template.text, valueAt);
   const chain = type === undefined ? value : /[\w.]+$/.exec(type)?.[0];
   // The declaration itself is not yet in scope in its value.
-  return chain === undefined ? undefined : findShape(chain, { template, at: at - 1 }, context, depth + 1);
+  const shape = chain === undefined ? undefined : findShape(chain, { template, at: at - 1 }, context, depth + 1);
+  // A map has the shape of its values, but any keys.
+  return type?.includes("map[") ? asIncomplete(shape) : shape;
+}
+
+/** A hook may have several callers, of which only one gives the variable a type. */
+function shapeInCallers(name: string, site: Site, context: Context, depth: number): Shape | undefined {
+  const { templates } = context;
+  return templates
+    .findCallers(site.template.name)
+    .values()
+    .map((caller) => templates.listVisible(caller).get(name))
+    .map((binding) => binding && shapeOfBinding(binding, site, context, depth + 1))
+    .find((shape) => shape !== undefined);
+}
+
+/** Libraries pass an object to user snippets in a variable named after its resource's singular, such as `ingress`. */
+function guessResource(name: string, loaded: Loaded): Shape | undefined {
+  const aliases = [name, ...guessPlurals(name)];
+  return shapeOfResource(
+    loaded,
+    aliases.find((alias) => Object.hasOwn(loaded.spec.watchedResources ?? {}, alias)),
+  );
 }
 
 function shapeOfName(name: string, site: Site, context: Context, depth: number): Shape | undefined {
@@ -159,19 +181,19 @@ function shapeOfName(name: string, site: Site, context: Context, depth: number):
   const binding = templates.listVisible(site).get(name);
   const isInherited = binding !== undefined && binding.template.name !== site.template.name;
   if (loaded && isInherited && ["s", "settings"].includes(name)) return shapeOfSettings(loaded);
-  const declared = binding && shapeOfBinding(binding, site, context, depth);
-  if (declared !== undefined || loaded === undefined) return declared;
-  if (isInherited && name === "route") return shapeOfRoute(site, context);
+  let declared = binding && shapeOfBinding(binding, site, context, depth);
+  if (isInherited) declared ??= shapeInCallers(name, site, context, depth);
+  if (loaded === undefined) return declared;
+  if (declared !== undefined) {
+    // A schema has all the fields of an object.
+    const resource = isInherited && isKubernetesObject(declared) ? guessResource(name, loaded) : undefined;
+    return resource?.lacks === undefined ? declared : resource;
+  }
   if (context.skipsGuesses && binding !== undefined && !isInherited) return undefined;
   if (name === "resources") return shapeOfStores(loaded);
   if (name === "extraContext") return shapeOfValues([loaded.spec.templatingSettings?.extraContext], true);
   if (name === "item") return shapeOfResource(loaded, source);
-  // Libraries pass an object to user snippets in a variable named after its resource's singular, such as `ingress`.
-  const aliases = [name, ...guessPlurals(name)];
-  return shapeOfResource(
-    loaded,
-    aliases.find((alias) => Object.hasOwn(loaded.spec.watchedResources ?? {}, alias)),
-  );
+  return guessResource(name, loaded);
 }
 
 export function findShape(chain: string, site: Site, context: Context, depth = 0): Shape | undefined {

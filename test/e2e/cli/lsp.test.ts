@@ -81,6 +81,36 @@ test("a misspelled field of a hook's variable is marked, although no object runs
   }
 });
 
+test("the fields of every record of a hook are known, and the user's own keys are not marked", async () => {
+  const text = `${CONFIG}  templateSnippets:
+    backend-directives-490-a:
+      template: |
+        {% serverOpts.balanse = "first" %}{% _ = serverOpts.retry.atempts %}
+        {% serverOpts.modes = 1 %}{% _ = serverOpts.modes %}
+        {% options["isCanary2"], options.isDetour2 = true, true %}
+        {% _ = []any{ingress.status, ingress.metadata.resourceVersion, ingress.metadata.lables} %}
+    annotation-policy-490-a:
+      template: |
+        {% _ = []any{a.closd, options.hostHasTSL, path.pathTyp} %}
+        {% _ = []any{options.isCanary2, options.isDetour2, a.sources.keys, a.object.metadata.deletionTimestamp} %}
+`;
+  assert.equal(
+    await marks(file, text),
+    ["balanse", "atempts", "lables", "closd", "hostHasTSL", "pathTyp"].map((word) => [2, word, positionOf(text, word)]),
+  );
+  for (const [word, key] of [
+    ["balanse", "balance"],
+    ["hostHasTSL", "hostHasTLS"],
+    ["lables", "resourceVersion"],
+  ]) {
+    const items = await server.request("completion", file, text.replace(word, "‸"));
+    assert.ok(
+      items.some(({ label }) => label === key),
+      key,
+    );
+  }
+});
+
 test("a function or type without its import gets a fix that adds the import", async () => {
   for (const code of ["{% _ = DenyStep %}", "{% _ = RequestShape{} %}"]) {
     const text = CONFIG + snippet("annotation-policy-490-a", code);
