@@ -12,3 +12,9 @@ export function intern(text: string): string {
   if (text.length <= MAX_LENGTH) Reflect.has(NO_PROPERTIES, text);
   return text;
 }
+
+/** Interns every string in a JSON value. */
+export function internAll(value: unknown): void {
+  if (typeof value === "string") intern(value);
+  else if (typeof value === "object" && value !== null) for (const member of Object.values(value)) internAll(member);
+}

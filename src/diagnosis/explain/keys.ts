@@ -18,8 +18,11 @@ interface Replacement {
   readonly real: CertificateDetails | undefined;
 }
 
-/** By path and checksum. Reading and issuing are slow, and the sides of a comparison have mostly the same files. */
-const replacements = new LRUCache<string, Replacement>({ max: 20_000 });
+/**
+ * By path and checksum. Reading and issuing are slow, and the sides of a comparison have mostly the same files. Unlike
+ * `max`, `maxSize` reserves no memory.
+ */
+const replacements = new LRUCache<string, Replacement>({ maxSize: 20_000, sizeCalculation: () => 1 });
 
 /** That module is large, and many configurations have no key. */
 const loadPki = (): Promise<typeof Pki> => import("../../adapters/pki/index.ts");

@@ -1,5 +1,6 @@
 /** Configuration problems, with their object, field and source location. */
 import { ConfigError } from "../../common/errors.ts";
+import { intern } from "../../common/intern.ts";
 
 /** A location in a file. Lines are 1-based. */
 export interface SourcePosition {
@@ -44,7 +45,8 @@ export function fieldPath(...parts: readonly (string | number)[]): string {
     else if (/^[A-Za-z_][A-Za-z0-9_-]*$/.test(part)) path += path === "" ? part : `.${part}`;
     else path += `[${JSON.stringify(part)}]`;
   }
-  return path;
+  // A configuration keeps the path of each template in several places.
+  return intern(path);
 }
 
 /** One line for logs, conditions and terminals. */

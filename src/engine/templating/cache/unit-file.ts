@@ -5,6 +5,7 @@
  */
 import { appendFileSync, rmSync, statSync } from "node:fs";
 import { crc32 } from "node:zlib";
+import { internAll } from "../../../common/intern.ts";
 import type { Dependencies } from "../check/lookup.ts";
 import { type CompiledUnit, parseOnDemand } from "../compiled-unit.ts";
 import { type ByteRange, LineFile } from "./line-file.ts";
@@ -85,8 +86,11 @@ export class UnitFile {
       const [first, code, sourceMap, rest] = splitAtTabs(content, range.offset + start) as Parts;
       const dependencies = JSON.parse(first.bytes.toString()) as Dependencies;
       if (!isCurrent(dependencies)) return undefined;
+      const others = JSON.parse(rest.bytes.toString()) as Omit<CompiledUnit, "dependencies" | "code" | "sourceMap">;
+      // Units repeat each other's names and fingerprints.
+      internAll([dependencies, others]);
       return {
-        ...(JSON.parse(rest.bytes.toString()) as Omit<CompiledUnit, "dependencies" | "code" | "sourceMap">),
+        ...others,
         dependencies,
         code: this.#defer(code) as CompiledUnit["code"],
         sourceMap: this.#defer(sourceMap) as CompiledUnit["sourceMap"],
