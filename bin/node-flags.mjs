@@ -48,6 +48,8 @@ export function nodeFlags(command) {
     "--v8-pool-size=" + Math.max(1, Math.min(4, processors() - 1)),
   ];
   if (BATCH_COMMANDS.has(command || "")) {
+    // If collections are slow, V8 would abort at four fifths of the heap, before a render can report that it is full.
+    flags.push("--no-detect-ineffective-gcs-near-heap-limit");
     return flags.concat("--min-semi-space-size=16", "--max-semi-space-size=16");
   }
   // An agent runs in every HAProxy pod and has little to do, so its flags favor low memory. That saves 10 MiB.
