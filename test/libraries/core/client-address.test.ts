@@ -208,9 +208,9 @@ trafficSuite("another header, and copies of the Lua files of 0.8.0", withOwnHead
   test("a copy of a snippet that a client could mislead is rejected", async () => {
     const older = await snippetsOf("0.2.0");
     for (const [snippets, message] of [
-      [released("util-forwarded-address"), /successor util-forwarded-entries/],
+      [released("util-forwarded-address"), /successor is util-forwarded-entries/],
       [released("frontend-client-address"), /util-forwarded-entries/],
-      [released("frontend-extra-010-nginx-client-address"), /successor frontend-extra-010-nginx-client-header/],
+      [released("frontend-extra-010-nginx-client-address"), /successor is frontend-extra-010-nginx-client-header/],
       [older("frontend-client-address"), /lets a client choose its own address/],
     ]) {
       const render = async () => build({ extraContext: { trustedProxies }, snippets })("3.4").render();

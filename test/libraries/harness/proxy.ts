@@ -120,7 +120,14 @@ export async function send(address: string, options: Request): Promise<Response>
   let socket: Socket = connect({ host: options.address ?? address, port, localAddress: options.from });
   try {
     await once(socket, "connect");
-    if (options.preamble !== undefined) await new Promise((done) => socket.write(options.preamble!, done));
+    if (options.preamble !== undefined && (tls || http2)) {
+      await new Promise((done) => socket.write(options.preamble!, done));
+    } else if (options.preamble !== undefined) {
+      // It leaves with the request. Otherwise HAProxy may answer it alone, and the request then resets the connection.
+      socket.cork();
+      socket.write(options.preamble);
+      setImmediate(() => socket.uncork());
+    }
     if (tls) {
       socket = connectTls({
         socket,
